@@ -134,7 +134,7 @@ static bool write_input(struct draft *d, struct bytes *out)
         api_problem(x, 503, "unavailable", "the cluster has no key for sessions yet");
         return false;
     }
-    bytes_add_u8(out, '\n');
+    bytes_printf(out, " %.*s\n", SLICE_FMT(x->call->correlation_id));
     bytes_add_slice(out, d->document);
     return true;
 }

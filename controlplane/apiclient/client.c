@@ -1,6 +1,7 @@
 #include "apiclient/client.h"
 
 #include "apiclient/limits.h"
+#include "apiclient/request_id.h"
 #include "base/base64.h"
 #include "base/codec.h"
 #include "base/uri_parts.h"
@@ -16,6 +17,13 @@
 #include <string.h>
 
 static void (*wait_hook)(int64_t since_ms, bool ended);
+static char request_id_field[128];
+
+void client_set_request_id(struct slice id)
+{
+    (void)snprintf(request_id_field, sizeof request_id_field, "X-Request-Id: %.*s\r\n",
+                   (int)(id.n < 64 ? id.n : 64), (const char *)id.p);
+}
 
 void client_set_wait_hook(void (*hook)(int64_t since_ms, bool ended))
 {
@@ -316,6 +324,7 @@ int client_call(struct client_target *t, const char *method, const char *path,
                  "Accept: application/json\r\nUser-Agent: writ/%s\r\n",
                  method, path, host_field(t, host), writ_version);
     add_authorization(t, &head);
+    bytes_add_str(&head, request_id_field);
     if (t->reason[0] != '\0')
         bytes_printf(&head, "X-Writ-Reason: %s\r\n", t->reason);
     if (body != NULL)
@@ -411,6 +420,7 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
                  "User-Agent: writ/%s\r\n",
                  path, host_field(t, host), protocol, writ_version);
     add_authorization(t, &head);
+    bytes_add_str(&head, request_id_field);
     bytes_add_str(&head, "\r\n");
     rc = send_all(t, s, bytes_slice(&head), clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS, err);
     if (rc == 0)

@@ -74,7 +74,7 @@ static const struct cli_command commands[] = {
      "Lists up to 1000 records. A record that is given up becomes a dead letter if the topic keeps "
      "them, and is dropped otherwise.\n\n"
      "You need the read permission on the group and on the topic. The audit log records a change "
-     "as group.reset.\n\n"
+     "as group.retry or group.give-up.\n\n"
      "  writ group records mailer -t shop.emails\n"
      "  writ group records mailer -t shop.emails --retry all\n"},
     {"group rename", "OLD NEW", 2, 2, NULL, true, true, NULL,

@@ -199,7 +199,9 @@ static const char *const actions[] = {"apply",
                                       "bootstrap",
                                       "config.set",
                                       "group.delete",
+                                      "group.give-up",
                                       "group.rename",
+                                      "group.retry",
                                       "group.reset",
                                       "transaction.abort",
                                       "unused.delete",
@@ -329,7 +331,7 @@ static const char *const actions[] = {"apply",
                                       "webhook.pause",
                                       "webhook.set-headers"};
 
-/* A rejected change has the name of its API operation or Kafka request, such as CreateTopics. */
+/* A rejected change is also found by its API operation or Kafka request, such as CreateTopics. */
 static bool is_request_name(const char *action)
 {
     for (const char *p = action; *p != '\0'; p++)

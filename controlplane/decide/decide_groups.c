@@ -1,5 +1,6 @@
 /* Consumer groups are owned by their coordinators. The catalogue is only notified of deletions,
  * so that every node's audit log records who deleted them. */
+#include "catalogue/audited_action.h"
 #include "decide/decisions.h"
 #include "decide/plan.h"
 #include "policy/name_list.h"
@@ -24,15 +25,11 @@ void decide_groups_deleted(struct plan *p)
             p, slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->audit.value[0].name))));
 }
 
-/* Records a reset of offsets, a rename or an aborted transaction, which a broker has carried out.
- */
+/* Records a change of a group or an aborted transaction, which a broker has carried out. */
 void decide_audited(struct plan *p)
 {
     const struct request *r = p->r;
-    const char *action = r->kind == REQUEST_GROUP_RESET      ? "group.reset"
-                         : r->kind == REQUEST_GROUP_RENAMED  ? "group.rename"
-                         : r->kind == REQUEST_UNUSED_DELETED ? "unused.delete"
-                                                             : "transaction.abort";
+    const char *action = audited_action(r->kind, r->audit.value, r->audit.values_n);
     struct json_writer w;
     struct row now;
     plan_set_action(p, action);

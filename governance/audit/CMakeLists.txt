@@ -1,1 +1,1 @@
-writ_room(NAME audit PURE SOURCES audit.c effects.c lines.c terms.c USES base LIBS libcrypto)
+writ_room(NAME audit PURE SOURCES actions.c audit.c effects.c lines.c terms.c USES base LIBS libcrypto)

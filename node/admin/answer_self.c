@@ -78,6 +78,7 @@ int answer_kafka(struct ask *a, struct err *err)
     struct broker_visitor visitor = {.caller = &f->caller,
                                      .backs_up = a->question->kafka.backs_up,
                                      .beyond_limit = a->question->kafka.beyond_limit};
+    (void)snprintf(visitor.request_id, sizeof visitor.request_id, "%s", f->correlation_id);
     if (node == 0 || node == own)
         runtime_take_client(a->config->runtime, fd, NULL, slice_str(f->caller.address), &visitor);
     else

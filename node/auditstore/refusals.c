@@ -1,6 +1,7 @@
 /* Rejected changes and logins, buffered here and written by the ledger thread. */
 #include "auditstore/refusals.h"
 
+#include "audit/actions.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json.h"
@@ -199,13 +200,28 @@ void refusals_add(struct refusals *r, const struct refusal *refusal)
 
 /* ---- Reading ---- */
 
+/* The SQL function attempts(request, action). */
+static void sql_attempts(sqlite3_context *context, int n, sqlite3_value **argument)
+{
+    const char *request = (const char *)sqlite3_value_text(argument[0]);
+    const char *action = (const char *)sqlite3_value_text(argument[1]);
+    (void)n;
+    sqlite3_result_int(context, request && action &&
+                                    audit_request_attempts(slice_str(request), slice_str(action)));
+}
+
 static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
 {
     /* A target without a kind matches any kind, as in the audit log. */
     bool bare = q->target.n && !memchr(q->target.p, '/', q->target.n);
-    const char *const column[] = {"principal", "action",
-                                  bare ? "substr(target, instr(target, '/') + 1)" : "target"};
-    const struct slice value[] = {q->principal, q->action, q->target};
+    bool is_prefix =
+        q->principal.n > 2 && slice_eq_str(slice_from(q->principal, q->principal.n - 2), "/*");
+    const char *const condition[] = {
+        is_prefix ? "instr(principal, ?) = 1" : "principal = ?", "attempts(action, ?)",
+        bare ? "substr(target, instr(target, '/') + 1) = ?" : "target = ?"};
+    const struct slice value[] = {is_prefix ? slice_of(q->principal.p, q->principal.n - 1)
+                                            : q->principal,
+                                  q->action, q->target};
     struct trace_id_spellings ids;
     trace_id_spell(q->correlation_id, &ids);
     struct bytes sql = {0};
@@ -217,7 +233,7 @@ static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
                  q->ascending ? ">" : "<");
     for (int i = 0; i < 3; i++)
         if (value[i].p)
-            bytes_printf(&sql, " AND %s = ?", column[i]);
+            bytes_printf(&sql, " AND %s", condition[i]);
     if (q->correlation_id.p) {
         bytes_add_str(&sql, ids.n > 0 ? " AND correlation_id IN (?" : " AND correlation_id IN (''");
         for (size_t i = 1; i < ids.n; i++)
@@ -225,6 +241,7 @@ static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
         bytes_add_u8(&sql, ')');
     }
     bytes_printf(&sql, " ORDER BY id %s LIMIT ?", q->ascending ? "ASC" : "DESC");
+    sqlite3_create_function(db, "attempts", 2, SQLITE_UTF8, NULL, sql_attempts, NULL, NULL);
     if (sqlite3_prepare_v2(db, bytes_cstr(&sql), -1, &s, NULL) == SQLITE_OK) {
         int at = 1;
         sqlite3_bind_int64(s, at++, q->since_ms);
@@ -262,8 +279,10 @@ static void put_row(const struct refusals *r, sqlite3_stmt *s, struct bytes *out
     json_member_int(&w, "node", r->node_id);
     bool done = slice_eq_str(column_text(s, CODE), done_code);
     json_member_cstr(&w, "result", done ? "done" : "refused");
-    for (int i = 0; i < TEXTS; i++)
-        json_member_text(&w, names[i], done && i == CODE ? SLICE_LIT("") : column_text(s, i));
+    for (int i = 0; i < TEXTS; i++) {
+        struct slice text = done && i == CODE ? SLICE_LIT("") : column_text(s, i);
+        json_member_text(&w, names[i], i == ACTION ? audit_action_of_request(text) : text);
+    }
     json_member_int(&w, "times", sqlite3_column_int64(s, TEXTS + 3));
     json_member_time(&w, "last_at", sqlite3_column_int64(s, TEXTS + 2));
     json_end_object(&w);

@@ -36,6 +36,8 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
     r->now_ms = b->time_ms;
     if (!r->principal.n)
         r->principal = arena_copy(&r->arena, c ? conn_principal(c) : SLICE_LIT("node"));
+    if (c && c->request_id[0])
+        r->correlation_id = arena_copy(&r->arena, slice_str(c->request_id));
     /* Only what the admin listener has authenticated counts as checked (plan_unchecked). */
     if (c && c->by_api)
         r->caller = c->caller;

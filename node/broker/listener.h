@@ -25,6 +25,8 @@ struct broker_listener {
     enum after_handover after_handover;
 };
 
+enum { BROKER_REQUEST_ID_SIZE = 64 };
+
 /* A new connection (EVENT_CONN_OPEN). All zero means anonymous, on the first listener. */
 struct broker_visitor {
     uint32_t listener;      /* 0: the first; else broker_config.listener[listener - 1] */
@@ -35,6 +37,7 @@ struct broker_visitor {
     bool by_gateway;   /* `caller` is an HTTP client of the gateway, and an ordinary client here */
     bool backs_up;     /* may read everything while it may operate the cluster */
     bool beyond_limit; /* exempt from max-connections */
+    char request_id[BROKER_REQUEST_ID_SIZE]; /* of the request that opened it; "": unknown */
 };
 
 #endif

@@ -82,6 +82,7 @@ static void on_rejection(void *arg, const struct rejection *r)
                                    .target = r->topic,
                                    .code = slice_str(code),
                                    .detail = r->detail,
+                                   .correlation_id = r->correlation_id,
                                    .done = !r->login && !r->error});
 }
 

@@ -105,6 +105,7 @@ void conn_open(struct broker *b, const struct event *ev)
     c->by_gateway = who->by_gateway;
     c->by_api = who->caller && !who->by_gateway;
     c->backs_up = who->backs_up;
+    memcpy(c->request_id, who->request_id, sizeof c->request_id);
     if (who->caller)
         c->caller = *who->caller;
     else if (who->principal.n && !caller_enter(&c->caller, CALLER_CERTIFICATE, who->principal))

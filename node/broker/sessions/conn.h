@@ -29,6 +29,7 @@ struct conn {
     bool administers;      /* by_api, and an administrator in the current view */
     struct login *login;   /* owned; NULL: no login has begun */
     struct deadline login_by;
+    char request_id[BROKER_REQUEST_ID_SIZE];         /* as in broker_visitor */
     int64_t login_until_ms;                          /* deadline to reauthenticate; 0: none */
     uint32_t login_requests;                         /* requests received before the login */
     char client_id[64];                              /* of the last request, truncated */

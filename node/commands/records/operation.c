@@ -1,5 +1,6 @@
 #include "commands/records/operation.h"
 
+#include "apiclient/request_id.h"
 #include "cli/terminal.h"
 #include "commands/records/admin.h"
 #include "commands/records/read.h"
@@ -117,7 +118,11 @@ static int run(struct cli *c, const char *directory, struct slice input)
     if (!end)
         return cli_fail(CLI_USAGE, "the input has no token");
     size_t n = (size_t)(end - input.p);
-    int rc = context_delegate(c->target, directory, slice_of(input.p, n));
+    const uint8_t *space = slice_find(slice_of(input.p, n), ' ');
+    size_t token_n = space ? (size_t)(space - input.p) : n;
+    if (space)
+        client_set_request_id(slice_of(space + 1, n - token_n - 1));
+    int rc = context_delegate(c->target, directory, slice_of(input.p, token_n));
     if (rc != 0)
         return rc;
     c->format = CLI_JSON;

@@ -5,6 +5,7 @@
 #include "access/rules.h"
 #include "base/log.h"
 #include "broker/catalogue_wait.h"
+#include "catalogue/audited_action.h"
 #include "kafka/access/access.h"
 
 enum { NAME_MAX_BYTES = 255, MESSAGE_MAX_BYTES = 400 };
@@ -45,6 +46,7 @@ void audit_refused(struct audit_refusals *r, const char *kind, struct slice name
         .client_id = arena_copy(a, r->row->header.client_id),
         .path = arena_copy(a, access_host(c->peer)),
         .rule = slice_str(caller_via_name(via)),
+        .correlation_id = arena_copy(a, slice_str(c->request_id)),
         .detail = slice_str(arena_printf(a, "%.*s", MESSAGE_MAX_BYTES, message)),
     };
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
@@ -84,14 +86,23 @@ static void anonymous_done(struct broker *b, const struct request_row *row, cons
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
-/* ---- resets and aborts ---- */
-
-static const char *action_of(uint32_t kind)
+/* Gives the audit entry a request ID, and writes a log line that has it. Only the connections
+ * that this node's admin listener has handed over bring one. */
+static void identify(const struct broker *b, const struct conn *c, struct request *r,
+                     const char *action)
 {
-    if (kind == REQUEST_GROUP_RENAMED)
-        return "group.rename";
-    return kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort";
+    const char *id =
+        c->request_id[0]
+            ? c->request_id
+            : arena_printf(&r->arena, "%016llx%08x%08x", (unsigned long long)b->time_ms,
+                           (unsigned)b->config.node_id, (unsigned)b->next_catalogue_id);
+    r->correlation_id = arena_copy(&r->arena, slice_str(id));
+    log_event(LOG_INFO, "broker", "change by a client", LOG_T("action", action),
+              LOG_S("target", r->name), LOG_S("principal", conn_principal(c)),
+              LOG_S("peer", c->peer), LOG_T("correlation_id", id));
 }
+
+/* ---- resets and aborts ---- */
 
 static void done_told(struct broker *b, struct request_row *row, uint32_t kind,
                       const struct result *r)
@@ -100,7 +111,7 @@ static void done_told(struct broker *b, struct request_row *row, uint32_t kind,
     (void)row;
     if (!r || r->code)
         log_event(LOG_WARN, "broker", "an action is missing from the audit log",
-                  LOG_T("action", action_of(kind)),
+                  LOG_T("action", audited_action(kind, NULL, 0)),
                   LOG_T("why", r ? r->message : "too many changes are in progress"));
 }
 
@@ -110,7 +121,7 @@ void audit_done(struct broker *b, const struct request_row *row, enum request_ki
 {
     const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     if (c && is_anonymous(c))
-        anonymous_done(b, row, c, action_of(kind), target_kind, name);
+        anonymous_done(b, row, c, audited_action(kind, value, n), target_kind, name);
     if (!c || is_anonymous(c))
         return;
     struct request *r = request_new(kind);
@@ -122,6 +133,7 @@ void audit_done(struct broker *b, const struct request_row *row, enum request_ki
     r->name = slice_str(arena_printf(&r->arena, "%s/%.*s", target_kind, SLICE_FMT(name)));
     r->audit.value = copy;
     r->audit.values_n = n;
+    identify(b, c, r, audited_action(kind, value, n));
     if (!catalogue_tell(b, r, c, kind, done_told))
         done_told(b, NULL, kind, NULL);
 }
@@ -162,6 +174,7 @@ void audit_groups_deleted(struct broker *b, struct request_row *row, const struc
         }
         r->audit.value = name;
         r->audit.values_n = taken;
+        identify(b, c, r, "group.delete");
         if (!catalogue_tell(b, r, c, taken, groups_told))
             groups_told(b, NULL, taken, NULL);
     }

@@ -77,8 +77,11 @@ def test_roles_count_on_all_nodes(c):
     code, _, why = writ_as(c, team, "delete", "topic", "other.orders")
     assert code == 1 and "access.denied" in why, why
     listed = c.writ("audit", "--limit", "1000").stdout
-    for part in ("the first topics", "job", "deleteTopic", "access.denied", "Token/team"):
+    for part in ("the first topics", "job", "access.denied", "Token/team"):
         assert part in listed, (part, listed)
+    for action in "delete", "deleteTopic":  # a rejection is found by its action, and by its request
+        [denied] = json.loads(c.writ("audit", "--action", action, "--target", "other.orders", "-o", "json").stdout)["items"]
+        assert (denied["action"], denied["result"]) == ("delete", "refused"), denied
     assert "node.register" not in listed and "node.register" in c.writ("audit", "--all", "--limit", "1000").stdout
     written = c.writ("audit", "--all", "-o", "json").stdout
     path = os.path.join(c.base, "audit.json")
@@ -151,14 +154,14 @@ def test_audit_finds_by_target():
                   "{kind: Grant, name: b-admin, principals: [bob], role: administrator}")
         for n in 1, 2, 3:  # the controller, and who pass it on
             assert writ_as(c, "bob:words of bob", "apply", "-f", "-", at=n, stdin=folder)[0] == 1
-        assert found("Grant/b-admin") == found("b-admin") == {("bob", "applyChange", "owner.required")}
+        assert found("Grant/b-admin") == found("b-admin") == {("bob", "apply", "owner.required")}
         assert not found("Producer/billing-new")
-        for kind in "proposal", "change":
+        for kind, refusal in ("proposal", "subject.refuse"), ("change", "change.refuse"):
             assert writ_as(c, "bob:words of bob", kind, "refuse", "7")[0] == 1
-            assert [action for _, action, _ in found(kind.title() + "/7")] == ["refuse" + kind.title()]
+            assert [action for _, action, _ in found(kind.title() + "/7")] == [refusal]
         assert not found("Node/7")
         kafka_says(c.me["kafka"], (20, 1, struct.pack(">i", 1) + text("shop.orders") + struct.pack(">i", 1000)))
-        wait(lambda: ("anonymous", "DeleteTopics", "TOPIC_AUTHORIZATION_FAILED") in found("Topic/shop.orders"))
+        wait(lambda: ("anonymous", "topic.delete", "TOPIC_AUTHORIZATION_FAILED") in found("Topic/shop.orders"))
 
 
 @suite("gate")

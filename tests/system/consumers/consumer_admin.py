@@ -31,7 +31,11 @@ def committed(n, group):
 
 
 def audited(n, action):
-    return writ(n, "audit", "--action", action, "-o", "json")["items"]
+    return [e for e in writ(n, "audit", "--action", action, "-o", "json")["items"] if e["result"] == "done"]
+
+
+def logged(n, request_id):
+    return {line["event"] for line in n.http("GET", "/v1/logs?request_id=" + request_id)[1]["items"]}
 
 
 def consume(n, group, topic):
@@ -96,6 +100,13 @@ def test_reset():
         wait(lambda: audited(c, "group.reset"))
         [entry] = audited(c, "group.reset")
         assert entry["target"] == "Group/billing" and entry["detail"]["values"]["orders/1"] == "3", entry
+        wait(lambda: "change by a client" in logged(c, entry["correlation_id"]))
+
+        # The request that starts an operation gives its ID to the entry, whichever node coordinates the group.
+        c.http("POST", "/v1/groups/billing/resets", {"to": "latest", "execute": True}, {"X-Request-Id": "ticket-4711"})
+        wait(lambda: audited(c, "group.reset")[0]["correlation_id"] == "ticket-4711", seen=lambda: audited(c, "group.reset"))
+        wait(lambda: logged(c, "ticket-4711") >= {"api call", "change by a client"})
+        assert "none has committed since the offsets were reset" in writ(c, "get", "group", "billing", "-o", "json")["health"]["detail"]
 
         assert "was created" in writ(c, "group", "reset", "new/é", "--to", "4", "-t", "orders", "--execute")
         assert consume(c, "new/é", "orders") == ["0-4", "1-4"]
@@ -201,7 +212,7 @@ def test_permissions_over_tls():
             assert committed(n, "billing") == before  # not even the topic that bob may read
             by("bob", *reset, "-t", "mine")
             assert committed(n, "billing") == {**before, ("mine", 0): 0}
-            wait(lambda: audited(n, "group.reset")[0]["principal"] == "bob")
+            wait(lambda: [e["principal"] for e in audited(n, "group.reset")] == ["bob"])
 
             assert by("bob", "transaction", "list", "-o", "json") == []
             [seen] = by("bob", "transaction", "list", "-t", "mine", "-o", "json")
@@ -213,7 +224,7 @@ def test_permissions_over_tls():
             assert "Deleted 0 groups" in by("otto", "delete", "unused", "bob", "--for", "1d", "--accept", "loses-offsets")
             by("otto", "transaction", "abort", "secret")
             wait(lambda: [e["principal"] for e in audited(n, "transaction.abort")] == ["otto"])
-            wait(lambda: {e["action"] for e in writ(n, "audit", "--principal", "vic", "-o", "json")["items"]} >= {"OffsetCommit", "WriteTxnMarkers"},
+            wait(lambda: {e["action"] for e in writ(n, "audit", "--principal", "vic", "-o", "json")["items"]} >= {"group.reset", "transaction.abort"},
                  seen=lambda: writ(n, "audit"))
 
 

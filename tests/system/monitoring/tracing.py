@@ -336,6 +336,8 @@ def test_the_audit_filter_knows_every_action(n: Any) -> None:
     source = "".join(p.read_text() for p in (Path(__file__).parents[3] / "controlplane/decide").rglob("*.c"))
     statements = re.findall(r"plan_set_action\([^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
     actions = {a for s in statements for a in re.findall(r'"([a-z.-]+)"', s)}
+    attempted = re.findall(r'{"([a-z.-]+)",', (Path(__file__).parents[3] / "governance/audit/actions.c").read_text())
+    actions |= {*attempted, "group.retry", "group.give-up"}
     assert actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
     for action in *actions, "login", "CreateTopics":
         assert "None." in writ(n, "audit", "--action", action, "--target", "Token/none")
