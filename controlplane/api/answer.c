@@ -1,5 +1,6 @@
 #include "api/internal.h"
 
+#include "api/problem.h"
 #include "api/violations.h"
 #include "base/check.h"
 #include "base/omissions.h"
@@ -81,8 +82,8 @@ static const char *title_of(int status)
     }
 }
 
-static void begin_problem(struct api_ctx *x, int status, const char *code, struct slice detail,
-                          struct json_writer *w)
+void api_begin_problem(struct api_ctx *x, int status, const char *code, struct slice detail,
+                       struct json_writer *w)
 {
     if (status == 503 || status == 429)
         api_field(x, "Retry-After", "%d", API_RETRY_AFTER_S);
@@ -109,7 +110,7 @@ void api_problem(struct api_ctx *x, int status, const char *code, const char *fm
     vsnprintf(detail, sizeof detail, fmt, ap);
     va_end(ap);
     struct json_writer w;
-    begin_problem(x, status, code, slice_str(detail), &w);
+    api_begin_problem(x, status, code, slice_str(detail), &w);
     json_end_object(&w);
 }
 
@@ -138,7 +139,7 @@ void api_problem_list_with(struct api_ctx *x, int status, const char *code, cons
     struct json_writer w;
     document_errors_append(&all, errors);
     document_errors_append(&all, &r->violations);
-    begin_problem(x, status, code, slice_str(detail), &w);
+    api_begin_problem(x, status, code, slice_str(detail), &w);
     put_errors(&w, &all, errors->n, r);
     json_end_object(&w);
     document_errors_free(&all);
@@ -174,7 +175,7 @@ void api_problem_result(struct api_ctx *x, const struct result *r)
 {
     const char *code = r->reason[0] ? r->reason : err_code_name(r->code);
     struct json_writer w;
-    begin_problem(x, api_status_of(r->code, r->reason), code, slice_str(r->message), &w);
+    api_begin_problem(x, api_status_of(r->code, r->reason), code, slice_str(r->message), &w);
     json_name(&w, "catalogue_version");
     json_put_int(&w, (int64_t)r->version);
     if (r->violations.n)

@@ -2,6 +2,7 @@
 #include "api/access/internal.h"
 #include "api/attempt.h"
 #include "api/handlers.h"
+#include "api/problem.h"
 
 #include "access/seen.h"
 #include "api/masks/clearance.h"
@@ -251,12 +252,20 @@ static struct api_ctx pending_ctx(struct api *a, const struct view *view, struct
                             .arena = &p->arena};
 }
 
+static void report_waiting(struct api_ctx *x, const struct result *result)
+{
+    struct json_writer w;
+    api_begin_problem(x, 409, "change.waits", slice_str(result->message), &w);
+    json_member_int(&w, "change", result->waiting_change);
+    json_end_object(&w);
+}
+
 struct request *api_result(struct api *a, const struct view *view, struct api_pending *p,
                            const struct result *result, struct api_response *out)
 {
     struct api_ctx x = pending_ctx(a, view, p, out);
     if (!result->code && result->waiting_change > 0 && !p->reports_waiting)
-        api_problem(&x, 409, "change.waits", "%s", result->message);
+        report_waiting(&x, result);
     else
         p->on_result(&x, p, result);
     if (p->next) {

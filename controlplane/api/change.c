@@ -32,6 +32,9 @@ static void take_call(struct api_ctx *x, struct request *r)
     r->consent.principal = arena_copy(&r->arena, x->consent.principal);
     r->consent.issuer_groups = arena_copy(&r->arena, x->consent.issuer_groups);
     r->consent.token = arena_copy(&r->arena, x->consent.token);
+    r->consent.reason = arena_copy(&r->arena, x->consent.reason);
+    if (r->consent.reason.n > API_REASON_MAX)
+        r->consent.reason.n = API_REASON_MAX;
     bool erases = r->kind == REQUEST_ERASE || r->kind == REQUEST_ERASURE_IMPORT;
     size_t max_bytes = erases ? CATALOGUE_ERASURE_CHANGE_MAX_BYTES : CATALOGUE_CHANGE_MAX_BYTES;
     if (x->consent.change || x->call->body.n > max_bytes || slice_eq_str(x->call->method, "GET"))

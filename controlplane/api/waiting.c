@@ -1,6 +1,7 @@
 /* Changes that wait for approval. Approving one replays the original request on behalf of the
  * requester, with the approver's name attached. */
 #include "api/handlers.h"
+#include "api/problem.h"
 #include "api/visible.h"
 
 #include "access/rules.h"
@@ -9,6 +10,7 @@
 #include "base/json_value.h"
 #include "base/json_write.h"
 #include "catalogue/access/team_names.h"
+#include "catalogue/change_outcomes.h"
 
 enum { ENDED_LISTED_MAX = 10 };
 
@@ -134,6 +136,9 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
     json_member_string(w, "method", known ? call.method : SLICE_LIT(""));
     json_member_string(w, "path", known ? call.path : SLICE_LIT(""));
     if (whole) {
+        struct slice reason = known ? api_header(&call, "x-writ-reason") : SLICE_NULL;
+        if (reason.n > 0 && sees_request(x, c))
+            json_member_string(w, "reason", reason);
         put_effect(x, w, c);
         put_access(x, w, c);
         json_name(w, "body");
@@ -190,38 +195,68 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
            (view_team_has_member(x->view, c->own_team, x->principal) && !names_hidden_topic(x, c));
 }
 
+static bool was_applied(const struct ended_change *e)
+{
+    const struct slice end = SLICE_LIT(CHANGE_OUTCOME_APPLIED);
+    return e->outcome.n > end.n && slice_eq(slice_from(e->outcome, e->outcome.n - end.n), end);
+}
+
 static const char *outcome_text(struct api_ctx *x, const struct ended_change *e)
 {
     return arena_printf(x->arena, "%.*s at %s%s%.*s", SLICE_FMT(e->outcome), TIME_TEXT(e->ended_ms),
                         e->reason.n > 0 ? ": " : "", SLICE_FMT(e->reason));
 }
 
+static void put_ended_change(struct api_ctx *x, struct json_writer *w, const struct ended_change *e)
+{
+    json_begin_object(w);
+    json_member_int(w, "id", e->was.id);
+    json_member_string(w, "principal", e->was.principal);
+    json_member_string(w, "summary", e->was.summary);
+    json_member_cstr(w, "outcome", outcome_text(x, e));
+    json_member_bool(w, "applied", was_applied(e));
+    json_member_string(w, "decision", e->outcome);
+    json_member_time(w, "ended_at", e->ended_ms);
+    if (e->reason.n > 0)
+        json_member_string(w, "reason", e->reason);
+    json_end_object(w);
+}
+
+/* The caller's own requests are counted separately, so that those of others cannot displace them.
+ */
 static void put_ended(struct api_ctx *x, struct json_writer *w)
 {
     const struct ended_change *e;
+    size_t own = 0, others = 0;
     json_name(w, "ended");
     json_begin_array(w);
-    for (size_t i = 0, n = 0; n < ENDED_LISTED_MAX && (e = view_ended_change_at(x->view, i)); i++) {
-        if (!sees(x, &e->was))
-            continue;
-        n++;
-        json_begin_object(w);
-        json_member_int(w, "id", e->was.id);
-        json_member_string(w, "principal", e->was.principal);
-        json_member_string(w, "summary", e->was.summary);
-        json_member_cstr(w, "outcome", outcome_text(x, e));
-        json_end_object(w);
+    for (size_t i = 0; (e = view_ended_change_at(x->view, i)); i++) {
+        size_t *listed = slice_eq(e->was.principal, x->principal) ? &own : &others;
+        if (*listed < ENDED_LISTED_MAX && sees(x, &e->was)) {
+            ++*listed;
+            put_ended_change(x, w, e);
+        }
     }
     json_end_array(w);
 }
 
-static const char *absence_text(struct api_ctx *x, int64_t id)
+static void report_absence(struct api_ctx *x, int64_t id)
 {
     const struct ended_change *e;
-    for (size_t i = 0; (e = view_ended_change_at(x->view, i)); i++)
-        if (e->was.id == id && sees(x, &e->was))
-            return outcome_text(x, e);
-    return "see writ change list";
+    struct json_writer w;
+    size_t i = 0;
+    while ((e = view_ended_change_at(x->view, i)) && !(e->was.id == id && sees(x, &e->was)))
+        i++;
+    const char *detail =
+        arena_printf(x->arena, "there is no pending change %.*s: %s",
+                     (int)(x->param[0].n > 20 ? 20 : x->param[0].n), (const char *)x->param[0].p,
+                     e ? outcome_text(x, e) : "see writ change list");
+    api_begin_problem(x, 404, "change.unknown", slice_str(detail), &w);
+    if (e) {
+        json_name(&w, "ended");
+        put_ended_change(x, &w, e);
+    }
+    json_end_object(&w);
 }
 
 void api_list_changes(struct api_ctx *x)
@@ -244,9 +279,7 @@ static const struct view_change *asked_for(struct api_ctx *x)
     if (c && !sees(x, c))
         c = NULL;
     if (!c)
-        api_problem(x, 404, "change.unknown", "there is no pending change %.*s: %s",
-                    (int)(x->param[0].n > 20 ? 20 : x->param[0].n), (const char *)x->param[0].p,
-                    absence_text(x, id));
+        report_absence(x, id);
     return c;
 }
 
@@ -354,6 +387,7 @@ void api_accept_change(struct api_ctx *x)
         .change = c->id,
         .principal = arena_copy(x->arena, x->principal),
         .issuer_groups = arena_copy(x->arena, issuer_groups_digests(&x->caller.groups)),
+        .reason = api_header(x->call, "x-writ-reason"),
         .may_all = api_is_administrator(x),
         .root = caller_is_root(&x->caller),
         .token = arena_copy(x->arena, slice_str(x->caller.token))};

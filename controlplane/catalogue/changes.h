@@ -68,7 +68,7 @@ bool view_change_asks(const struct view *v, const struct view_change *c, struct 
 struct ended_change {
     struct view_change was; /* only its ID, requester, credential, teams and first summary line */
     struct slice outcome;   /* such as "alice refused it" */
-    struct slice reason;    /* of a refusal; may be empty */
+    struct slice reason;    /* of the refusal or the last approval; may be empty */
     int64_t ended_ms;
 };
 /* A change takes the place of an earlier one whose ID is the same modulo ENDED_CHANGES_MAX. */
@@ -94,6 +94,7 @@ struct consent {
     bool root;
     struct slice token;         /* the approver's named token; empty: none */
     struct slice issuer_groups; /* the approver's, as digests */
+    struct slice reason;        /* the approver's; may be empty */
 };
 
 #endif

@@ -6,6 +6,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/json_write.h"
+#include "catalogue/change_outcomes.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/team_shares.h"
 #include "decide/placing.h"
@@ -291,6 +292,11 @@ static void audit_approver(struct plan *p)
     plan_add_detail(p, ",\"change\":%d,\"accepted_by\":", p->r->consent.change);
     plan_detail_writer(p, &w);
     json_put_string(&w, p->r->consent.principal);
+    if (p->r->consent.reason.n == 0)
+        return;
+    plan_add_detail(p, ",\"approval_reason\":");
+    plan_detail_writer(p, &w);
+    json_put_string(&w, p->r->consent.reason);
 }
 
 /* Completes an approved change and removes it from the pending list. */
@@ -299,9 +305,9 @@ static void end_change(struct plan *p)
     const struct view_change *v = approved_change(p);
     if (!v)
         return;
-    waiting_end(p, v,
-                arena_printf(&p->arena, "%.*s approved it, and it was applied",
-                             SLICE_FMT(p->r->consent.principal)));
+    waiting_end(
+        p, v,
+        arena_printf(&p->arena, "%.*s" CHANGE_OUTCOME_APPLIED, SLICE_FMT(p->r->consent.principal)));
     audit_approver(p);
 }
 

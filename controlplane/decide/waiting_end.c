@@ -17,6 +17,13 @@ static struct slice first_line(struct slice text)
     return text;
 }
 
+static struct slice decision_reason(const struct request *r, const struct view_change *v)
+{
+    if (r->kind == REQUEST_CHANGE_REFUSE)
+        return r->reason;
+    return r->consent.change == v->id ? r->consent.reason : SLICE_NULL;
+}
+
 void waiting_end(struct plan *p, const struct view_change *v, const char *outcome)
 {
     struct row row = row_new(TABLE_CHANGE);
@@ -24,8 +31,7 @@ void waiting_end(struct plan *p, const struct view_change *v, const char *outcom
     facts_delete(&p->facts, &row, v->rev);
     struct ended_change e = {.was = *v,
                              .outcome = slice_str(outcome),
-                             .reason =
-                                 p->r->kind == REQUEST_CHANGE_REFUSE ? p->r->reason : SLICE_NULL,
+                             .reason = decision_reason(p->r, v),
                              .ended_ms = p->r->now_ms};
     struct bytes content = {0};
     e.was.summary = first_line(v->summary);

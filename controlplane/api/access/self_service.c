@@ -43,7 +43,7 @@ static bool is_discovered_schema(struct api_ctx *x, struct slice name)
     return false;
 }
 
-/* A requester can follow and withdraw its requests. */
+/* A requester can follow and withdraw its requests, and learn their outcome. */
 static bool may_have_requests(struct api_ctx *x, struct slice name)
 {
     for (size_t i = 0; i < view_changes_n(x->view); i++) {
@@ -51,6 +51,10 @@ static bool may_have_requests(struct api_ctx *x, struct slice name)
         if (c->requests_access && slice_eq(c->principal, x->principal))
             return true;
     }
+    const struct ended_change *e;
+    for (size_t i = 0; (e = view_ended_change_at(x->view, i)); i++)
+        if (slice_eq(e->was.principal, x->principal))
+            return true;
     return has_discovered(x, name);
 }
 
@@ -70,6 +74,13 @@ static bool names_own_login(struct api_ctx *x, struct slice name)
 {
     (void)name;
     return api_manages_login(x, api_user_name(x));
+}
+
+static bool asks_for_own_failed_logins(struct api_ctx *x, struct slice name)
+{
+    (void)name;
+    return slice_eq_str(api_query(x, "action"), "login") &&
+           api_manages_login(x, api_query(x, "principal"));
 }
 
 /* The first of the caller's teams that has logins or may create them; SLICE_NULL: none. */
@@ -155,6 +166,7 @@ static const struct {
     {"getUser", names_own_login},
     {"putUser", names_own_login},
     {"deleteUser", names_own_login},
+    {"listRefusals", asks_for_own_failed_logins},
     {"listTokens", may_have_tokens},
     {"addToken", adds_own_token},
     {"revokeToken", names_own_token},
@@ -166,7 +178,8 @@ bool api_serves_itself(struct api_ctx *x, struct slice name)
         return false;
     const struct access_question q = api_access_question(x, x->route->need, name);
     /* Without a name, the deny of a single topic would close the list of all others. */
-    if ((name.p || q.need.resource == ACCESS_CLUSTER || q.need.resource == ACCESS_SECRET) &&
+    if ((name.p || q.need.resource == ACCESS_CLUSTER || q.need.resource == ACCESS_SECRET ||
+         q.need.resource == ACCESS_AUDIT) &&
         access_denies(&q))
         return false;
     for (size_t i = 0; i < sizeof self_services / sizeof *self_services; i++)

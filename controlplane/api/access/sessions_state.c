@@ -4,8 +4,10 @@
 #include "access/rules.h"
 #include "api/access/internal.h"
 #include "api/access/self_service.h"
+#include "api/visible.h"
 #include "base/codec.h"
 #include "catalogue/access/sessions.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/view_permits.h"
 
 enum { SESSION_LIFETIME_MS = 12 * 3600 * 1000 };
@@ -56,6 +58,35 @@ static void put_teams(const struct api_ctx *x, struct json_writer *w)
     json_end_array(w);
 }
 
+static bool describes_all(const struct api_ctx *x, enum access_resource resource,
+                          const struct name_list *patterns)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, resource},
+                      pattern_stem(patterns->item[i])))
+            return false;
+    return true;
+}
+
+/* Is no list filtered for the caller? This does not depend on whether anything hidden exists. */
+static bool sees_all(const struct api_ctx *x)
+{
+    if (caller_is_root(&x->caller))
+        return true;
+    if (!api_oversees_cluster(x))
+        return false;
+    if (!x->view->access)
+        return true;
+    size_t from = 0, n = view_documents_of(x->view, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(x->view, i)->document->grant;
+        if (g->deny && !(describes_all(x, ACCESS_TOPIC, &g->topics) &&
+                         describes_all(x, ACCESS_GROUP, &g->groups)))
+            return false;
+    }
+    return api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL);
+}
+
 /* `r` may be NULL. */
 static void describe(struct api_ctx *x, int status, const struct renewal *r, int64_t now_ms)
 {
@@ -73,6 +104,7 @@ static void describe(struct api_ctx *x, int status, const struct renewal *r, int
     json_member_bool(&w, "administrator",
                      caller_is_root(&x->caller) ||
                          (entered && (bounds || x->view->access) && api_is_administrator(x)));
+    json_member_bool(&w, "sees_all", entered && sees_all(x));
     if (entered && x->view->access)
         put_teams(x, &w);
     session_put_expiry(&w, view_caller_expires_ms(x->view, &x->caller));

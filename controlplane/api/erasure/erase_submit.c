@@ -280,6 +280,7 @@ void erase_submit(struct api_ctx *x, struct erase_call *c)
 {
     if (x->consent.change) {
         c->consent = x->consent;
+        c->consent.reason = SLICE_NULL; /* nothing can check that it lacks the person's ID */
         c->stage = ERASE_ENDS;
     }
     if (!may_still_erase(x, &c->search) || !accepts_gaps(x, c))

@@ -1,4 +1,5 @@
 """Who can approve a change, who learns its outcome, and what an auditor finds of it later."""
+import base64
 import contextlib
 import json
 import os
@@ -107,7 +108,32 @@ def test_a_refusal_reaches_the_requesting_team(n: MemberNode) -> None:
         text = run(n, who, "change", "show", str(change), code=1)
         assert "sam refused it" in text and "use shop.plans" in text, text
         assert send(n, who, "GET", "/v1/changes")[1]["ended"][0]["id"] == change
+        ended = send(n, who, "GET", f"/v1/changes/{change}")[1]["ended"]
+        assert (ended["applied"], ended["decision"], ended["reason"]) == (False, "sam refused it", "use shop.plans"), ended
+    assert "ended" not in send(n, "hanna", "GET", f"/v1/changes/{change}")[1]
     assert "refused" not in run(n, "hanna", "change", "show", str(change), code=1)
+
+
+def test_requester_and_approver_learn_each_others_reasons(n: MemberNode) -> None:
+    apply(n, "sam", topic("shop.why", "shop"))
+    documents = [grant("why", "team:growth", operations=["read"], topics=["shop.why"])]
+
+    def post(who: str, reason: str, path: str, body: Any) -> Any:
+        headers = {"X-Writ-Reason": reason, "Authorization": "Basic " + base64.b64encode(user(who).encode()).decode()}
+        return n.http("POST", path, body, token=False, headers=headers)[1]
+    change = post("carol", "ticket 17", "/v1/apply", {"documents": documents})["change"]
+
+    def reasons() -> list[Any]:
+        shown = [send(n, who, "GET", f"/v1/changes/{change}")[1] for who in ("carol", "sam", "dan")]
+        return [body.get("ended", body).get("reason") for body in shown]
+    assert reasons() == ["ticket 17", "ticket 17", None]
+    post("sam", "agreed", f"/v1/changes/{change}/accept", {})
+    assert reasons() == ["agreed"] * 3
+    detail = audit(n, "--target", f"Change/{change}")[0]["detail"]
+    assert (detail["reason"], detail["approval_reason"]) == ("ticket 17", "agreed"), detail
+    for _ in range(10):
+        run(n, "dan", "change", "refuse", str(request(n, "dan", {**documents[0], "name": "more", "operations": ["write"]})))
+    assert (change, True) in [(e["id"], e["applied"]) for e in send(n, "carol", "GET", "/v1/changes")[1]["ended"]]
 
 
 def test_colleagues_do_not_see_a_request_for_another_team(n: MemberNode) -> None:

@@ -25,7 +25,7 @@ from support.teams import (
     team,
     topic,
 )
-from support.users import user, writ, writ_as
+from support.users import ask, user, writ, writ_as
 
 from access.self_service import ask_access, can, grant, policy, producer, refusal
 from node import main, wait
@@ -322,6 +322,23 @@ def test_a_denied_group(n: Any) -> None:
     assert "orders" not in denials(n, "eve", login)
     apply(n, "ada", proposed_grant(denial))
     assert "orders" not in denials(n, "sam", login) and consume(n, login, "orders", "mall.a") == "first\n"
+
+
+def test_members_see_the_failed_logins_of_their_team(n: Any) -> None:
+    found(n, "mill")
+    found(n, "mill2")
+    login = add_login(n, "sam", "team/mill/app")
+    for name in login, "team/mill2/app":
+        assert ask(n, name + ":wrong-password", "GET", "/v1/topics")[0] == 401
+
+    def failures(who: str, query: str = "action=login&principal=team/mill/*") -> Any:
+        status, body = send(n, who, "GET", "/v1/audit/refused?" + query)
+        return {item["principal"] for item in body["items"]} if status == 200 else status
+    wait(lambda: failures("sam") == {login})
+    assert [failures(who) for who in ("bob", login)] == [403, 403]
+    for query in "action=login", "principal=team/mill/*", "action=login&principal=team/*", "action=login&principal=team/mill*":
+        assert failures("sam", query) == 403, query
+    assert [send(n, who, "GET", "/v1/session")[1]["sees_all"] for who in (None, "sam")] == [True, False]
 
 
 def test_a_denied_topic(n: Any) -> None:
