@@ -26,8 +26,8 @@ bool health_is_behind(int64_t lag_ms)
     return lag_ms >= HEALTH_BEHIND_MS;
 }
 
-static const char since_reset[] =
-    "No consumer is connected, and none has committed since the offsets were reset.";
+static const char since_reset[] = "No consumer seems to run: the group has no members, and none "
+                                  "has committed since the offsets were reset.";
 
 static const char *why_behind(const struct health_group *g)
 {
@@ -38,8 +38,8 @@ static const char *why_behind(const struct health_group *g)
                "time. Check that its consumers work.";
     if (g->has_recent_reset)
         return since_reset;
-    return "No consumer is connected, and none has committed in the last minute. A record has "
-           "waited longer.";
+    return "No consumer seems to run: the group has no members, and none has committed in the last "
+           "minute. A record has waited longer.";
 }
 
 /* Consumers over HTTP, and those that assign partitions themselves, are not members. */

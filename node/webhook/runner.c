@@ -102,7 +102,7 @@ static void report_state(struct webhook_runner *r)
 
 static void add_pause_reason(const struct view_webhook *state, struct bytes *out)
 {
-    bytes_printf(out, "%.*s has stopped it with writ webhook pause", SLICE_FMT(state->paused_by));
+    bytes_printf(out, "%.*s has paused it", SLICE_FMT(state->paused_by));
     if (state->pause_reason.n > 0)
         bytes_printf(out, " (%.*s)", SLICE_FMT(state->pause_reason));
     bytes_add_str(out, "; run writ webhook resume");

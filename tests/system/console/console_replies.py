@@ -87,6 +87,9 @@ def test_overdue_records() -> None:
             c.call("kill", only)
             expect(page.get_by_role("status").filter(has_text="This list is incomplete.")).to_contain_text("shop.refused")
             page.check("overdue-incomplete")
+            page.open("cluster")
+            page.locator("section").filter(has=page.get_by_role("heading", name=f"Node {only}")).get_by_role("link", name="Affected partitions").click()
+            expect(page.row("shop.refused")).to_be_visible()
 
 
 if __name__ == "__main__":

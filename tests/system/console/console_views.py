@@ -150,6 +150,8 @@ def follow_the_chain(page):
     chain = ["storefront", "sales.orders", "cashier", "payments.captured", "picker", "warehouse.shipments"]
     places = [map_node(page, name).bounding_box()["x"] for name in chain]
     assert places == sorted(set(places)), places
+    cut = page.locator(".map-node :is(.text, small)").evaluate_all("all => all.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)")
+    assert not cut, cut
     page.check("map-chain")
     for form in "SVG", "Mermaid":
         with page.expect_download() as download:

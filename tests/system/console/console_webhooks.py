@@ -12,6 +12,24 @@ CASE_DEFAULTS = suite("soak")
 TAG = "<img src=x onerror=alert(1)>"
 
 
+def see_failures(c, r, page):
+    c.make_topic("shop.refunds")
+    for name, status in ("ledger", 500), ("mailer", 422), ("printer", 429):
+        r.respond["/" + name] = lambda _, status=status: status
+        apply(c, r.hook(name, "shop.refunds", start="earliest", retry=["100ms"]))
+    produce(c, "shop.refunds", [0])
+    wait(lambda: c.http("GET", "/v1/activity/dead-letters?topic=shop.refunds")[1]["total"] == 2)
+    page.open("webhooks")
+    expect(page.row("ledger")).to_contain_text("failing")
+    expect(page.row("printer")).to_contain_text("endpoint unavailable")
+    page.open("map?node=reader:group:webhook.ledger")
+    expect(page.locator(".map").get_by_title("webhook.ledger", exact=True)).to_contain_text("Webhook")
+    expect(page.link("Open the webhook")).to_be_visible()
+    letters = page.get_by_role("table", name="Dead letters")
+    expect(letters).to_contain_text("webhook.ledger")
+    expect(letters).not_to_contain_text("webhook.mailer")
+
+
 def test_a_webhook():
     with Receiver() as r, EventsCluster() as c, browser(c) as page:
         page.open("webhooks")
@@ -42,6 +60,7 @@ def test_a_webhook():
         r.respond["/receipts"] = lambda _: 200
         page.button("Resume now").click()
         wait(lambda: 6 in r.numbers("receipts"))
+        see_failures(c, r, page)
 
 
 def test_pause_and_unfinished_records():
@@ -64,6 +83,8 @@ def test_pause_and_unfinished_records():
         row("0:1").get_by_role("button", name="Retry now").click()
         wait(lambda: 1 in r.numbers("receipts"))
         row("0:2").get_by_role("button", name="Give up").click()
+        page.button("Cancel").click()
+        row("0:2").get_by_role("button", name="Give up").click()
         page.get_by_role("dialog").get_by_role("button", name="Give up").click()
         wait(lambda: c.http("GET", "/v1/topics/shop.orders.dead.webhook.receipts/records")[1].get("items"))
         page.button("Retry all now").click()
@@ -75,13 +96,22 @@ def test_pause_and_unfinished_records():
         wait(lambda: 2 in r.numbers("receipts"))
 
         page.button("Pause").click()
+        page.field("Reason").fill("Wartung für 5 €")
         page.get_by_role("dialog").get_by_role("button", name="Pause").click()
         page.shows("Delivery is paused.")
+        page.shows("admin has paused it (Wartung für 5 €)")
         produce(c, "shop.orders", [5])
         page.check("paused")
         assert 5 not in r.numbers("receipts")
         page.button("Resume now").click()
         wait(lambda: 5 in r.numbers("receipts"))
+        apply(c, r.hook("receipts", "shop.orders", start="earliest", url=r.hook("moved", "shop.orders")["url"]))
+        page.shows("/moved")
+
+        page.open("cluster/audit?action=group.give-up")
+        page.row("Group/webhook.receipts").get_by_role("button").click()
+        page.link("Log lines").click()
+        page.shows("change by a client")
 
 
 if __name__ == "__main__":

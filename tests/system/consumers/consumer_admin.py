@@ -103,7 +103,7 @@ def test_reset():
         wait(lambda: "change by a client" in logged(c, entry["correlation_id"]))
 
         # The request that starts an operation gives its ID to the entry, whichever node coordinates the group.
-        c.http("POST", "/v1/groups/billing/resets", {"to": "latest", "execute": True}, {"X-Request-Id": "ticket-4711"})
+        c.http("POST", "/v1/groups/billing/resets", {"to": "latest", "execute": True}, headers={"X-Request-Id": "ticket-4711"})
         wait(lambda: audited(c, "group.reset")[0]["correlation_id"] == "ticket-4711", seen=lambda: audited(c, "group.reset"))
         wait(lambda: logged(c, "ticket-4711") >= {"api call", "change by a client"})
         assert "none has committed since the offsets were reset" in writ(c, "get", "group", "billing", "-o", "json")["health"]["detail"]

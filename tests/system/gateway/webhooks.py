@@ -236,8 +236,10 @@ def test_a_webhook_whose_deliveries_fail_is_failing(n: EventsNode, r: Receiver) 
 def test_pauses_and_sends_secret_headers(n: EventsNode, r: Receiver) -> None:
     n.make_topic("shop.p")
     apply(n, POLICY, r.hook("held", "shop.p", rate=100))
-    writ(n, "webhook", "pause", "held", "--reason", "Wartung bis 5 Uhr")
-    has_state(n, "held", "paused", "admin has stopped it with writ webhook pause (Wartung bis 5 Uhr)")
+    writ(n, "webhook", "pause", "held")
+    has_state(n, "held", "paused", "admin has paused it; run")
+    n.http("POST", "/v1/webhooks/held/pause", headers={"X-Writ-Reason": "Wartung bis 5 Uhr"})
+    has_state(n, "held", "paused", "admin has paused it (Wartung bis 5 Uhr)")
     produce(n, "shop.p", range(3))
     for words in ["status"], ["get", "webhooks"]:
         shown = subprocess.check_output([BINARY, *words, "--server", n.me["admin"], "--token-file", f"{n.data}/token"], stderr=subprocess.STDOUT)
@@ -517,7 +519,7 @@ def test_a_restored_webhook_waits_for_its_secret() -> None:
             assert "has no secret" in writ(new, "webhook", command, "a", code=1)
         assert not r.deliveries
         assert json.loads(writ(new, "webhook", "secret", "a", "--set", "-o", "json", stdin=secret))["old_until"] is None
-        has_state(new, "a", "paused", "writ webhook pause")
+        has_state(new, "a", "paused", "run writ webhook resume")
         writ(new, "webhook", "resume", "a")
         wait(lambda: r.numbers("a") == {0}, seen=lambda: status_of(new, "a"))
         assert all(is_signed(d, secret) and d.headers["Authorization"] == "Bearer t" for d in r.deliveries)

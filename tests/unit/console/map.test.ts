@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { notesOf, ownGroupsOf } from "../../../controlplane/console/src/lib/map/captions";
 import { foldGraph, SIBLINGS_MAX, type FoldedGraph } from "../../../controlplane/console/src/lib/map/fold";
 import { around, buildGraph, nodeId, withLayers, type Graph } from "../../../controlplane/console/src/lib/map/graph";
 import { layOut, NODE_HEIGHT } from "../../../controlplane/console/src/lib/map/layout";
@@ -151,4 +152,12 @@ test("teams that exchange records become neighbours", () => {
       .join(""),
     /ac|ca/,
   );
+});
+
+test("a webhook is shown as one, and a reader stands only for its own groups", () => {
+  const hook = group("webhook.receipts", { webhook: "receipts", team: "shop" });
+  const [, reader, other] = buildGraph([topic("orders", { groups: [hook], consumers: [flow("export")] })]).nodes;
+  assert.ok(reader && other);
+  assert.deepEqual([reader.team, notesOf(reader), ownGroupsOf(reader)], ["shop", ["Webhook"], ["webhook.receipts"]]);
+  assert.deepEqual(ownGroupsOf(other), []);
 });

@@ -1,12 +1,13 @@
 // The URLs of the console's views. Names that clients choose are in the query, where a browser does not normalize them.
 import type { Num } from "./json";
 
-export type Query = Record<string, string | Num | boolean | null | undefined>;
+export type Query = Record<string, string | readonly string[] | Num | boolean | null | undefined>;
 
-/** Appends the parameters that have a value: not null, undefined, false or empty. */
+/** Appends the parameters that have a value: not null, undefined, false or empty. A list repeats its name. */
 export function withQuery(path: string, query: Query = {}): string {
   const encode = (text: string) => encodeURIComponent(text.replace(/\p{Cs}/gu, "\ufffd"));
   const pairs = Object.entries(query)
+    .flatMap(([name, values]) => [values].flat().map((value) => [name, value] as const))
     .filter(([, value]) => value != null && value !== false && value !== "")
     .map(([name, value]) => `${encode(name)}=${encode(String(value))}`);
   return pairs.length ? `${path}${path.includes("?") ? "&" : "?"}${pairs.join("&")}` : path;

@@ -10,6 +10,11 @@ export function titleOf(node: MapNode): string {
   return node.name || `${count(node.members?.length)} ${node.column}s`;
 }
 
+/** The groups that a group's node or a service stands for. */
+export function ownGroupsOf(node: MapNode): string[] {
+  return node.kind === "group" && !node.parts ? [node.name] : groupsOf(node);
+}
+
 /** The groups by which a service reads. */
 export function groupsOf(node: MapNode): string[] {
   return [...(node.parts?.values() ?? [])].flatMap(({ kind, name }) => (kind === "group" ? [name] : []));
@@ -27,6 +32,7 @@ export function notesOf(node: MapNode): string[] {
     node.signed && "Signs its records",
     derived,
   ];
+  const reader = node.webhook ? "Webhook" : "Group";
   const other = {
     fold: [
       node.name && `${count(node.members?.length)} ${node.column}s`,
@@ -34,7 +40,7 @@ export function notesOf(node: MapNode): string[] {
       lag,
     ],
     topic: [rate(node.rate), node.unread ? "no reader seen" : derived],
-    group: [lag || (node.partOf ? `Group of ${node.partOf}` : "Group"), node.inferred && "inferred", derived],
+    group: [lag, (!lag || node.webhook) && (node.partOf ? `${reader} of ${node.partOf}` : reader), node.inferred && "inferred", derived],
     producer: [node.signed ? "Signs its records" : "Producer"],
     principal: ["Principal"],
     client: ["Unverified client ID"],

@@ -1,6 +1,6 @@
 // Places a graph from left to right, by Sugiyama's method. An edge has a lane in each column that it crosses, so it
 // never passes through a node. Edges to the same node share their lanes.
-import { groupsOf, nameLines } from "./captions";
+import { linesOf } from "./captions";
 import { groupBy, type Graph, type MapEdge, type MapNode } from "./graph";
 import { spread, type Box, type Drawing, type PlacedEdge } from "./layout";
 import { rankNodes } from "./ranks";
@@ -8,7 +8,8 @@ import { rankNodes } from "./ranks";
 /** A larger graph is shown by teams, which can be folded. */
 export const CHAIN_NODES_MAX = 1000;
 const BOX = { height: 76, widthMin: 104, widthMax: 240, padding: 14 };
-const CHARACTER_WIDTH = { name: 8.2, note: 6.4 };
+/** The font sizes in pixels, with an allowance for bold type and for rounding. */
+const EM = { name: 15.5, note: 12.2 };
 /** Labels fill an ordinary gap, and would hide the band of a reply. */
 const GAP = { column: 54, columnWithReply: 88, row: 26 };
 const MARGIN = 6;
@@ -25,11 +26,19 @@ interface Slot {
 
 const heightOf = (slot: Slot) => (slot.node ? BOX.height : 0) + GAP.row;
 
+/** An estimate for a wide font, such as DejaVu Sans. */
+function emsOf(text: string): number {
+  const ems = (character: string) => {
+    if (/[ .,:/fijlrt-]/.test(character)) return 0.37;
+    if (/[mwMW@%]|[^ -\u04ff]/.test(character)) return 0.97;
+    return /\p{Lu}/u.test(character) ? 0.75 : 0.63;
+  };
+  return Array.from(text, ems).reduce((sum, one) => sum + one, 0);
+}
+
 function widthOf(node: MapNode): number {
-  const widths = [
-    ...nameLines(node.name).map((line) => line.length * CHARACTER_WIDTH.name),
-    (groupsOf(node)[0]?.length ?? 0) * CHARACTER_WIDTH.note,
-  ];
+  const { names, notes } = linesOf(node, true);
+  const widths = [...names.map((line) => emsOf(line) * EM.name), ...notes.map((line) => emsOf(line) * EM.note)];
   return Math.min(BOX.widthMax, Math.ceil(Math.max(...widths)) + BOX.padding);
 }
 

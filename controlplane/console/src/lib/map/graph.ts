@@ -17,6 +17,8 @@ export interface MapNode {
   /** Empty if it belongs to no team. */
   team: string;
   signed?: boolean;
+  /** For a group: the webhook that reads as it. */
+  webhook?: string;
   unread?: boolean;
   /** For a topic: records per second. */
   rate?: number;
@@ -125,7 +127,7 @@ class Builder {
     const [kind, name] = identify(flow);
     const { service } = flow;
     if (!service || !this.joined)
-      return Object.assign(this.node(column, kind, name, flow.team), { partOf: service?.name });
+      return Object.assign(this.node(column, kind, name, flow.team), { partOf: service?.name, webhook: flow.webhook });
     const node = this.node("writer", service.kind, service.name, service.team);
     node.parts ??= new Map();
     node.parts.set(nodeId(column, kind, name), { kind, name });

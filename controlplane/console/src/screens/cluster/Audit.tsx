@@ -2,7 +2,7 @@ import { get } from "../../app/api";
 import { useAction } from "../../app/hooks";
 import { useParam } from "../../app/router";
 import { plural } from "../../lib/format";
-import { withQuery } from "../../lib/urls";
+import { urls, withQuery } from "../../lib/urls";
 import {
   Badge,
   Card,
@@ -11,6 +11,7 @@ import {
   Facts,
   Input,
   JsonView,
+  LinkButton,
   Notice,
   Segmented,
   LongName,
@@ -88,6 +89,13 @@ function EntryDetail({ entry }: { entry: Entry }) {
           ["Request", entry.correlation_id && <TraceLink id={entry.correlation_id} />],
         ]}
       />
+      {entry.correlation_id && (
+        <div className="row">
+          <LinkButton small icon="records" to={urls.cluster({ "request-id": entry.correlation_id }, "logs")}>
+            Log lines
+          </LinkButton>
+        </div>
+      )}
       <Differences changes={changes.slice(0, CHANGES_MAX)} />
       <details>
         <summary>The whole entry{changes.length > CHANGES_MAX && `, with all ${changes.length} changes`}</summary>

@@ -6,7 +6,7 @@ import { navigate } from "../../app/router";
 import { plural } from "../../lib/format";
 import { withOperand, type Words } from "../../lib/text";
 import { urls } from "../../lib/urls";
-import { Button, Command, Dialog, ErrorNotice, Notice, Select, Table, Text, type Column } from "../../ui";
+import { Cancel, Command, Dialog, Notice, Outcome, Select, Table, Text, type Column } from "../../ui";
 import { ActionButton, type Need } from "../shared/ActionButton";
 import { operate } from "../shared/operation";
 import { groupPath, type Group, type GroupOffset } from "./group";
@@ -32,7 +32,7 @@ function Deletion({ title, members, offsets, need, command, perform, onClose, ch
   const action = useAction(() => perform().then(onClose));
   const footer = (
     <>
-      <Button onClick={onClose}>Cancel</Button>
+      <Cancel />
       <ActionButton need={need} kind="danger" busy={action.busy} onClick={() => void action.run()}>
         Delete
       </ActionButton>
@@ -60,7 +60,7 @@ function Deletion({ title, members, offsets, need, command, perform, onClose, ch
         />
       )}
       <Command words={command} />
-      <ErrorNotice error={action.error} />
+      <Outcome action={action} />
     </Dialog>
   );
 }

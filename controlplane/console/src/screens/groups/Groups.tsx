@@ -5,9 +5,9 @@ import { duration, plural, rate, UNKNOWN } from "../../lib/format";
 import { urls, withQuery } from "../../lib/urls";
 import {
   Card,
-  Empty,
   Loaded,
   MissingNodes,
+  NoItems,
   Pager,
   SearchInput,
   Segmented,
@@ -95,13 +95,13 @@ function GroupList() {
   });
   const columns = useColumns(groups.data?.items ?? []);
   const empty = (
-    <Empty icon="group" title="No group was found">
+    <NoItems icon="group" what={search || state ? "matching groups" : "groups"} missing={groups.data?.missing}>
       {groups.data?.missing?.length
         ? "The groups of a node that does not respond cannot be listed."
         : search || state
           ? "Change the search or the filter."
           : "A group appears when a consumer joins it or commits an offset."}
-    </Empty>
+    </NoItems>
   );
   return (
     <View

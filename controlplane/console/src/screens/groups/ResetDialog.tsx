@@ -6,19 +6,20 @@ import { withOperand } from "../../lib/text";
 import {
   Badge,
   Button,
+  Cancel,
   Command,
   Dialog,
-  ErrorNotice,
   Input,
   Loaded,
   Notice,
+  Outcome,
   Select,
   Table,
   Text,
   type Column,
 } from "../../ui";
 import { operate } from "../shared/operation";
-import { groupPath, type Group } from "./group";
+import { groupPath, isShared, type Group } from "./group";
 
 const TARGETS = [
   ["earliest", "The oldest record"],
@@ -118,11 +119,11 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
   );
   const footer = (
     <>
-      <Button onClick={onClose}>{reset.result ? "Done" : "Cancel"}</Button>
+      <Cancel>{reset.result ? "Done" : "Cancel"}</Cancel>
       {!reset.result && (
         <Button
           kind="danger"
-          disabled={members > 0 || !preview.data}
+          disabled={members > 0 || !settled || !preview.data}
           busy={reset.busy}
           onClick={() => void reset.run()}
         >
@@ -132,7 +133,7 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
     </>
   );
   return (
-    <Dialog wide title={`Reset the offsets of ${group.name}`} onClose={onClose} footer={footer}>
+    <Dialog wide title={`Reset the offsets of ${group.name}`} onClose={onClose} footer={footer} unsaved={false}>
       {members > 0 && (
         <Notice tone="warning" title={`The group has ${plural(members, "member")}.`}>
           Stop its consumers first. You can preview the reset meanwhile.
@@ -163,7 +164,10 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
       </div>
       {reset.result ? (
         <>
-          <Notice tone="good" title="The offsets were reset." />
+          <Notice tone="good" title="The offsets were reset.">
+            {!isShared(group) &&
+              "A consumer over HTTP must read again without its cursor. Restart any Kafka consumer that assigns partitions itself, because its next commit would undo the reset."}
+          </Notice>
           {moves(reset.result)}
         </>
       ) : where ? (
@@ -180,7 +184,7 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
             : "Complete the form to see a preview."}
         </p>
       )}
-      <ErrorNotice error={reset.error} />
+      <Outcome action={reset} unknown="The offsets may have been reset." />
       {where && (
         <Command
           words={withOperand(["group", "reset"], group.name, [

@@ -2,7 +2,7 @@ import { useState } from "react";
 import { useAction } from "../../app/hooks";
 import { count } from "../../lib/format";
 import type { Num } from "../../lib/json";
-import { Button, Card, Dialog, ErrorNotice, Table, Text, Time, type Column } from "../../ui";
+import { Button, Cancel, Card, Dialog, Outcome, Table, Text, Time, type Column } from "../../ui";
 import { RedriveDialog } from "../rejections/RedriveDialog";
 import { ActionButton } from "../shared/ActionButton";
 import { operate } from "../shared/operation";
@@ -73,14 +73,21 @@ export function Unfinished({ group, topic }: { group: string; topic: string }) {
         {list && button("Retry all now", { retry: "all" })}{" "}
         {list && `${count(list.items.length)} of ${count(list.count)} listed`}
       </p>
-      <ErrorNotice error={action.error} />
+      <Outcome action={action} />
       {list && <Table label="Unfinished records" columns={columns} rows={list.items} rowKey={place} pageSize={25} />}
       {redriving && <RedriveDialog source={{ topic, group }} onClose={() => setRedriving(false)} />}
       {givingUp && (
         <Dialog
           title={`Give up record ${givingUp}`}
           onClose={() => setGivingUp(undefined)}
-          footer={button("Give up", { give_up: givingUp })}
+          footer={
+            <>
+              <Cancel />
+              <Button kind="danger" onClick={() => void action.run({ give_up: givingUp })}>
+                Give up
+              </Button>
+            </>
+          }
         >
           <p>It becomes a dead letter if the topic keeps them. Otherwise it is dropped.</p>
         </Dialog>

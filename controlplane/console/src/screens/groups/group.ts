@@ -67,5 +67,5 @@ export function measured(values: readonly (number | null)[] = []): (number | nul
 }
 
 export function activityPath(names: readonly string[]): string {
-  return names.reduce((path, group) => withQuery(path, { group }), "/v1/activity");
+  return withQuery("/v1/activity", { group: names });
 }

@@ -30,7 +30,7 @@ import { OverdueLink } from "./OverdueLink";
 const WIDTH_MIN = 620;
 const NARROW = 900;
 /** A wider chain is scrolled. */
-const ZOOM_MIN = 0.75;
+const ZOOM_MIN = 0.7;
 
 function useWidth() {
   const ref = useRef<HTMLDivElement>(null);

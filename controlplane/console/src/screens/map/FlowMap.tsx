@@ -5,7 +5,7 @@ import { setQuery, useLocation, useParam } from "../../app/router";
 import type { DeadLettersList, OverdueList } from "../../lib/bodies";
 import type { TopicFlows } from "../../lib/flows";
 import { count } from "../../lib/format";
-import { groupsOf } from "../../lib/map/captions";
+import { ownGroupsOf } from "../../lib/map/captions";
 import { CHAIN_NODES_MAX, layOutChain } from "../../lib/map/chain";
 import { NODES_UNFOLDED } from "../../lib/map/fold";
 import {
@@ -37,7 +37,8 @@ import {
   Text,
   View,
 } from "../../ui";
-import { DEAD_LETTERS_MAX, DEAD_LETTERS_PATH, DeadLettersCard } from "../rejections/DeadLetters";
+import { DeadLettersCard } from "../rejections/DeadLetters";
+import { DEAD_LETTERS_MAX, DEAD_LETTERS_PATH } from "../rejections/redrive";
 import { Chain, Diagram, layOutTeams } from "./Diagram";
 import { Export } from "./Export";
 import { Overdue } from "./Overdue";
@@ -115,7 +116,13 @@ function FocusLinks({ node }: { node: MapNode }) {
         Open the topic
       </LinkButton>
     );
-  const groups = node.kind === "group" && !node.parts ? [node.name] : groupsOf(node);
+  if (node.webhook)
+    return (
+      <LinkButton icon="webhook" to={urls.webhooks({ name: node.webhook })}>
+        Open the webhook
+      </LinkButton>
+    );
+  const groups = ownGroupsOf(node);
   return (
     <>
       {groups.slice(0, GROUP_LINKS_MAX).map((name) => (
@@ -193,6 +200,7 @@ function Flows() {
   const focus = topic ? nodeId("topic", "topic", topic) : (query.get("node") ?? undefined);
   const { flows, items } = useMapFlows(topic);
   const { whole, graph, split, focused } = useSelection(items, topic, focus);
+  const group = focused ? ownGroupsOf(focused) : [];
   const shown = new Set(graph.nodes.map((node) => node.id));
   const wanted = query.get("as") ?? (focus || graph.nodes.length <= NODES_UNFOLDED ? "chain" : "diagram");
   const fits = graph.nodes.length <= CHAIN_NODES_MAX;
@@ -257,7 +265,7 @@ function Flows() {
           }
         </Loaded>
       </Card>
-      <DeadLettersCard query={{ topic, team }} />
+      {(!focus || topic || group.length > 0) && <DeadLettersCard query={{ topic, team, group }} />}
       <Differences topics={items.filter((item) => shown.has(nodeId("topic", "topic", item.topic)))} />
     </View>
   );

@@ -62,7 +62,7 @@ export function NodeBox({ box, colour, focused, dimmed, onPoint, onUnfold }: Nod
     <>
       {!tall && !isLong && (
         <span className="map-icon">
-          <Icon name={node.signed ? "signed" : ICONS[node.kind]} />
+          <Icon name={node.signed ? "signed" : node.webhook ? "webhook" : ICONS[node.kind]} />
         </span>
       )}
       <span className="grow">

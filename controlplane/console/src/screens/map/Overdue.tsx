@@ -7,7 +7,6 @@ import type { OverdueItem, OverdueList, OverdueRelation } from "../../lib/bodies
 import { count, duration, plural } from "../../lib/format";
 import { nodeId } from "../../lib/map/graph";
 import { OVERDUE_PATH } from "../../lib/overdue";
-import { capitalized } from "../../lib/phrases";
 import { urls, withQuery } from "../../lib/urls";
 import { Badge, Card, Empty, LinkButton, Loaded, Notice, Pager, Table, Text, Time, View, type Column } from "../../ui";
 import { DOWNLOAD_PAGE_SIZE } from "../../ui/Download";
@@ -69,7 +68,7 @@ function Gaps({ list: { complete, unknown, hidden, relations } }: { list: Overdu
       )}
       {hidden.map((text) => (
         <Notice key={text}>
-          <Text>{capitalized(text)}</Text>
+          <Text>{`Not shown: ${text}.`}</Text>
         </Notice>
       ))}
       {unknown > 0 && (

@@ -88,7 +88,7 @@ function exported({ edge, topic, other }: Row) {
     topic: topic.name,
     use: edge.to === topic.id ? "write" : "read",
     who: other.name,
-    kind: other.kind,
+    kind: other.webhook ? "webhook" : other.kind,
     team: other.team || null,
     inferred_from: edge.inferred ?? null,
     ...Object.fromEntries(LAYERS.map((layer) => [layer, edge[layer]])),
