@@ -1,5 +1,5 @@
-"""The console in Debian's Chromium, for tests. Importing this module installs Playwright and axe beside the program
-under test, and restarts the test with that Python.
+"""The console in Debian's Chromium, or with WRIT_BROWSER=firefox in Debian's Firefox, for tests. Importing this module
+installs Playwright and axe beside the program under test, and restarts the test with that Python.
 
     with Shop() as c, browser(c) as page:
         page.open("topics")
@@ -21,13 +21,17 @@ import tarfile
 from node import BINARY, ROOT, wait
 from support.events_node import EventsCluster
 
-WORK = pathlib.Path(os.environ.get("WRIT_BROWSER_TOOLS") or pathlib.Path(BINARY).parent / "clients" / "browser")
+BROWSER = os.environ.get("WRIT_BROWSER", "chromium")
+# Playwright drives Firefox by WebDriver BiDi. From 1.65 on, it sends a command that Firefox 153 does not have.
+PLAYWRIGHT = {"chromium": "playwright==1.66.1", "firefox": "playwright==1.64.1"}[BROWSER]
+TOOLS = pathlib.Path(os.environ.get("WRIT_BROWSER_TOOLS") or pathlib.Path(BINARY).parent / "clients" / "browser")
+WORK = TOOLS / "firefox" if BROWSER == "firefox" else TOOLS
 AXE = "axe-core-4.14.1.tgz"
 TIMEOUT_MS = 90_000
 
 if pathlib.Path(sys.prefix) != WORK / "venv":
     WORK.mkdir(parents=True, exist_ok=True)
-    subprocess.run([ROOT + "/tests/clients/lib/prepare-python", WORK, "playwright==1.66.1", "greenlet==3.5.6"],
+    subprocess.run([ROOT + "/tests/clients/lib/prepare-python", WORK, PLAYWRIGHT, "greenlet==3.5.6"],
                    check=True, stdout=subprocess.DEVNULL)
     if not (WORK / AXE).exists():
         subprocess.run(["npm", "pack", "--silent", "axe-core@4.14.1"], cwd=WORK, check=True, stdout=subprocess.DEVNULL)
@@ -121,6 +125,12 @@ class Page:
     def clipboard(self):
         return self.page.evaluate("navigator.clipboard.readText()")
 
+    def use_theme(self, scheme):
+        if BROWSER == "firefox":  # it cannot emulate the system's theme
+            self.page.evaluate("scheme => document.documentElement.dataset.theme = scheme", scheme)
+        else:
+            self.page.emulate_media(color_scheme=scheme)
+
     def check(self, name=None):
         """axe finds nothing in either theme, and nothing is wider than a tablet."""
         self.settle()
@@ -128,7 +138,7 @@ class Page:
             with tarfile.open(WORK / AXE) as archive:
                 self.page.evaluate(archive.extractfile("package/axe.min.js").read().decode() + ";0")
         for scheme, width in ("dark", 820), ("light", 1440):
-            self.page.emulate_media(color_scheme=scheme)
+            self.use_theme(scheme)
             self.page.set_viewport_size({"width": width, "height": 900})
             found = self.page.evaluate("""async () => (await axe.run({preload: false, resultTypes: ["violations"]})).violations
                 .map(v => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`)""")
@@ -139,14 +149,22 @@ class Page:
         assert not self.faults, self.faults
 
 
+def launch(playwright):
+    if BROWSER == "firefox":
+        return playwright.firefox.launch(channel="moz-firefox", executable_path="/usr/bin/firefox-esr", timeout=300_000, firefox_user_prefs={
+            "dom.events.testing.asyncClipboard": True, "ui.prefersReducedMotion": 1})
+    return playwright.chromium.launch(executable_path="/usr/bin/chromium", args=["--disable-gpu"], timeout=300_000)
+
+
 @contextlib.contextmanager
 def browser(c, token=None, at=None, signed_in=True):
     """A page at node `at`, signed in with the token, by default the admin token."""
     with sync_playwright() as playwright:
-        chromium = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=["--disable-gpu"], timeout=300_000)
+        program = launch(playwright)
         try:
-            context = chromium.new_context(viewport={"width": 1440, "height": 900}, reduced_motion="reduce", locale="en-US",
-                                           timezone_id="UTC", permissions=["clipboard-read", "clipboard-write"])
+            permissions = ["clipboard-read", "clipboard-write"] if BROWSER == "chromium" else []
+            context = program.new_context(viewport={"width": 1440, "height": 900}, reduced_motion="reduce", locale="en-US",
+                                          timezone_id="UTC", permissions=permissions)
             context.set_default_timeout(TIMEOUT_MS)
             page = Page(context.new_page(), c.url(at, admin=True))
             if signed_in:
@@ -154,4 +172,4 @@ def browser(c, token=None, at=None, signed_in=True):
             yield page
             assert not page.faults, page.faults
         finally:
-            chromium.close()
+            program.close()
