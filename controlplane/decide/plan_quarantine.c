@@ -182,8 +182,9 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t)
     if (!of || of->contract->mode != MODE_QUARANTINE)
         return true;
     outcome_set(p->out, ERR_DENIED, "quarantine.in-use",
-                "%.*s is the quarantine of %.*s: change that topic's mode first",
-                SLICE_FMT(t->name), SLICE_FMT(of->name));
+                "%.*s is the quarantine of %.*s: change that topic's mode first. To delete only "
+                "the quarantined records, run writ redrive %.*s --discard",
+                SLICE_FMT(t->name), SLICE_FMT(of->name), SLICE_FMT(of->name));
     return false;
 }
 

@@ -142,6 +142,8 @@ def test_counts_and_descriptions() -> None:
         abort_a_dead_letter(n, dead)
         wait(lambda: n.http("GET", f"/v1/topics/{dead}/offsets")[1]["items"][0]["end"] >= 9)
         assert listed(n) == [("billing", 5, "exact")]
+        abort_a_dead_letter(n, "shop.a")
+        wait(lambda: n.http("GET", "/v1/topics/shop.a/count")[1] == {"name": "shop.a", "records": 2, "accuracy": "exact"})
         assert "5 dead letters of the group billing from shop.a" in on_terminal(n, root, "describe", "group", "billing")
         for kind, name in ("group", "billing"), ("topic", "shop.a"):
             assert "no stock" in writ_as(n, root, "describe", kind, name).stdout, "a pipe gets the same facts"

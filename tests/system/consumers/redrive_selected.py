@@ -98,6 +98,8 @@ def test_the_quarantine() -> None:
         assert read(n, QUARANTINE) == before[::2] and numbers(n, QUARANTINE) == [0, 2, 4, 6, 8]
         assert headers(read(n, JOBS)[0]) == {"writ-original": f"{QUARANTINE}/0/1", "writ-corrected-by": "admin"}
         node.wait(lambda: quarantined(n) == 5)
+        assert n.http("GET", "/v1/activity/quarantines")[1]["items"] == [{"name": QUARANTINE, "records": 5, "accuracy": "exact"}]
+        assert n.http("GET", f"/v1/topics/{JOBS}/count")[1] == {"name": JOBS, "records": 5, "accuracy": "exact"}  # of 15 offsets
 
         assert "loses-records" in writ(n, "redrive", JOBS, "--where", 'key == "k4"', "--discard", code=1)
         assert redrive(n, "--where", 'key in ["k0", "k4"]', "--discard", *ACCEPT) == {"discarded": 2, "unselected": 3}

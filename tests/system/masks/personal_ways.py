@@ -63,7 +63,7 @@ QUERIES = names("""
     getHealth getReadiness getSync getMetrics getOpenApi getStatus listAffectedPartitions getCluster getSession getActivity
     listFindings getDiagnostics
     getConnection listTopicActivity listGroupActivity listTopics getTopic listPartitions listPartitionHistories listOffsets listTopicRejections
-    getTopicFields listDeadLetters
+    getTopicFields listDeadLetters listQuarantines countRecords
     listTopicHistory listTopicReaders listTopicRules listTopicRights listAdoptions listDeletedTopics listGroups getGroup listTeams getTeam listProducers
     getProducer listKeys getKey getJwks listPolicies getPolicy listGrants getGrant listQuotas listWebhooks getWebhook getWebhookStatus
     getWebhookSecret getAccess explainAccess checkAction previewAccess listUsers listProposals listChanges listNodes getNode

@@ -2,7 +2,7 @@
  * permissions is in tests/system/consumers/letter_origins.py. */
 #include "transactional.h"
 
-#include "broker/dead_letter_count.h"
+#include "broker/stored_count.h"
 #include "policy/delivery/quarantine.h"
 #include "wire/append.h"
 
@@ -82,8 +82,8 @@ static const char *origins(struct shop *s, const char *topic, int32_t partition)
 
 static int64_t counted(struct shop *s, const char *topic)
 {
-    int64_t budget_bytes = DEAD_LETTER_COUNT_BUDGET_BYTES;
-    return broker_count_dead_letters(world_broker(s->w), slice_str(topic), &budget_bytes).records;
+    int64_t budget_bytes = STORED_COUNT_BUDGET_BYTES;
+    return broker_count_records(world_broker(s->w), slice_str(topic), &budget_bytes).records;
 }
 
 static void test_a_batch_with_several_origins_is_stored_once(void **state)

@@ -32,6 +32,21 @@ export interface DeadLettersList {
   missing: number[];
 }
 
+export interface RecordCount {
+  name: string;
+  records: Num;
+  accuracy: "exact" | "at-least" | "at-most" | "estimate";
+}
+
+export interface QuarantineList {
+  items: RecordCount[];
+  next: string | null;
+  total: number;
+  records: Num;
+  accuracy: "exact" | "at-least" | "at-most" | "estimate";
+  missing: number[];
+}
+
 export interface ErasureSummary {
   id: Num;
   reference: string | null;
