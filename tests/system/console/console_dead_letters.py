@@ -1,10 +1,11 @@
-"""Dead letters on the console's first screens, and the fields of records as columns, in Chromium."""
+"""Dead letters on the console's first screens, repairs, and the fields of records as columns, in Chromium."""
 import sys
 
 from suites import suite
 from support.console_browser import browser, expect
 from support.events_node import EventsCluster
 
+from console import repairs
 from node import main
 
 CASE_DEFAULTS = suite("soak")
@@ -70,6 +71,11 @@ def test_dead_letters_and_columns():
         c.make_topic("shop.orders", retry=["1h"], mode="shadow", value={"format": "json", "tombstones": "allow", "schema": ORDER})
         see_fields_as_columns(c, page)
         see_dead_letters(c, page)
+        repairs.repair_a_quarantine(c, page)
+        repairs.see_true_counts(c, page)
+        repairs.stop_a_redrive(c, page)
+        repairs.repair_as_a_member(c, page)
+        repairs.delete_without_the_only_replica(c, page)
 
 
 if __name__ == "__main__":

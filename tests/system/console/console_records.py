@@ -51,8 +51,11 @@ def search_and_download(c, page):
         page.field("Search in").select_option(label=scope)
         page.field("Search the records").fill(text)
         page.shows("1 match in 1,101 records")
-    page.field("Search in").select_option(label="Field")
-    for text, error in ("a=1", "not a JSON Pointer"), ("/a>=1", "tests only for equality"), ('/a="b"', "without quotes"):
+    page.open("records?topic=shop.plain&q=MÜ")
+    page.shows("1 match in 1,101 records")
+    page.open("records?topic=shop.plain&in=where&q=name=Mü \"x\"")
+    page.shows("1 match in 1,101 records")
+    for text, error in ("key=1", "not a JSON Pointer"), ("/a>=1", "tests only for equality"), ('/a="b"', "without quotes"):
         page.field("Search the records").fill(text)
         page.shows(error)
 
@@ -63,24 +66,29 @@ def correct_and_delete(c, page):
     send(c, "shop.orders", {"key_base64": KEY, "headers": HEADERS, "value": {}, "partition": 2})
     wait(lambda: stored(c, "shop.orders.quarantine"))
     page.open("records?topic=shop.orders.quarantine&open=2@0")
-    page.button("Send a copy to its topic").click()
-    page.field("Value").fill("null")
+    page.button("Correct or discard").click()
+    page.field("Value").fill("[]")
     page.shows("must be object")
     page.field("Value").fill('{"n": 1}')
-    page.shows("The record would be accepted.")
+    expect(page.button("Correct 1 record")).to_be_enabled()
     page.check("correction")
-    page.button("Send").click()
-    page.shows("The corrected record is stored")
-    page.button("Send").dispatch_event("click", {"detail": 2})  # the second half of a double click
-    page.shows("The corrected record is stored")
+    page.button("Correct 1 record").click()
+    page.shows("The redrive has finished.")
     assert [(r["key_base64"], r["headers"][:-2], r["value"]) for r in stored(c, "shop.orders")] == [(KEY, HEADERS, {"n": 1})]
     assert stored(c, "shop.orders")[0]["headers"][-2] == {"name": "writ-original", "value": "shop.orders.quarantine/2/0"}
     assert stored(c, "shop.orders.quarantine") == []
+    send(c, "shop.orders", {"key": "wrong", "value": {}, "partition": 2})
+    wait(lambda: stored(c, "shop.orders.quarantine"))
+    page.open("records?topic=shop.orders.quarantine&open=2@1")
+    page.button("Correct or discard").click()
+    page.button("Change the key").click()
+    page.get_by_role("dialog").get_by_label("Key", exact=True).fill("right")
     page.field("Tombstone").check()
     page.get_by_role("dialog").get_by_label("Partition").select_option("1")
     page.button("Send").click()
     page.shows("Stored in partition 1")
     assert [r["partition"] for r in stored(c, "shop.orders") if r.get("tombstone")] == [1]
+    wait(lambda: stored(c, "shop.orders.quarantine") == [])
     page.open("changes/edit?topic=shop.orders")
     expect(page.field("Description")).to_have_value("One.\nTwo.")
 
@@ -110,6 +118,23 @@ def open_absent_records(page):
     page.open("records?topic=shop.plain&open=0@5")
     page.get_by_role("link", name="Read from its offset").click()
     page.shows("Partition 0, offset 5")
+
+
+def open_a_wide_record_and_empty_its_topic(c, page):
+    fields = {f"a_long_name_of_field_{i}": "text " * 20 for i in range(6)}
+    c.make_topic("shop.wide", 1, value={"format": "json", "schema": {"type": "object", "properties": dict.fromkeys(fields, {})}})
+    send(c, "shop.wide", *[{"key": "k" * 40, "value": fields}] * 3)
+    page.open("records?topic=shop.wide&open=0@0")
+    page.check("wide")
+    for width in 390, 1280:
+        page.set_viewport_size({"width": width, "height": 900})
+        box = page.locator("tr.detail .columns").bounding_box()
+        assert box["x"] + box["width"] <= width, box
+    wait(lambda: c.http("POST", "/v1/topics/shop.wide/cut?starts=3&accept=loses-records", {})[0] == 204)
+    wait(lambda: stored(c, "shop.wide") == [])
+    page.open("records?topic=shop.wide&partition=0&from=1")
+    page.shows("offsets 1 to 2: deleted when admin emptied")
+    page.check("emptied")
 
 
 def choose_utc(c, page):
@@ -173,6 +198,7 @@ def test_daily_work_with_records():
         plan_after_another_change(c, page)
         hold_the_live_view(c, page)
         open_absent_records(page)
+        open_a_wide_record_and_empty_its_topic(c, page)
         choose_utc(c, page)
         open_a_large_record(c, page)
         download_tables(page)

@@ -87,7 +87,7 @@ def test_a_member_begins_with_the_team() -> None:
             expect(own.get_by_role("row").filter(has_text="shop.orders").get_by_role("cell").nth(2)).to_have_text("1")
             expect(own.get_by_role("row").filter(has_text="shop.old")).to_contain_text("hidden")
             expect(own).not_to_contain_text("billing.bills")
-            expect(page.link("1 rejected records")).to_be_visible()
+            expect(page.link("1 rejected record")).to_be_visible()
             page.shows("Producer refunds opens shop.orders")
             page.check("member")
             page.open("changes?change=1")

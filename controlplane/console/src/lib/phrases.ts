@@ -7,6 +7,11 @@ export function needsDeletedKeysGuard(message = ""): boolean {
   return message.includes(DELETED_KEYS_GUARD);
 }
 
+/** A command prints the code of a problem in parentheses, after its text. */
+export function reportsCode(message: string | null | undefined, code: string): boolean {
+  return Boolean(message?.split("\n").some((line) => line.endsWith(`(${code})`)));
+}
+
 export function withoutGuardAdvice(detail: string): string {
   return detail.replace(/; if this is intended, accept "[^"]*"$/, "");
 }

@@ -5,6 +5,7 @@ import { urls } from "../../lib/urls";
 import { Command, Icon, LinkButton, Loaded, Notice, Text } from "../../ui";
 import { SiteNotice } from "../links/SiteNotice";
 import { Omitted } from "../shared/Omitted";
+import { StoredRecords } from "../shared/StoredRecords";
 
 const QUARANTINES_SHOWN = 5;
 
@@ -70,10 +71,9 @@ function Quarantines({ status }: { status: Status }) {
       title={atRisk ? "Quarantined records expire soon" : "Records are waiting in quarantine"}
       action={<LinkButton to={urls.rejections({}, "quarantine")}>Read and redrive</LinkButton>}
     >
-      {quarantines.slice(0, QUARANTINES_SHOWN).map(({ topic, records, expires_at }) => (
+      {quarantines.slice(0, QUARANTINES_SHOWN).map(({ topic, expires_at }) => (
         <div key={topic}>
-          <Text>{topic}</Text> has {status.missing?.length ? "at least " : ""}
-          {plural(records, "record")}
+          <Text>{topic}</Text>: <StoredRecords topic={topic} of="record" />
           {expires_at && `; the oldest expires at ${localTime(expires_at)}`}.
         </div>
       ))}

@@ -4,10 +4,11 @@ import { readBinary, toHex } from "../../lib/binary";
 import { hexDump, textToBase64 } from "../../lib/hex";
 import { topicPath, urls, withQuery } from "../../lib/urls";
 import { Badge, Code, CopyButton, LongCode, Facts, LinkButton, Loaded, Notice, Segmented, Text, Time } from "../../ui";
-import { ActionButton } from "../shared/ActionButton";
+import { RepairButton } from "../rejections/RepairButton";
 import { Signer } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
-import { isMasked, MASKED_NOTE, partText, quarantinedFrom, traceId } from "./record";
+import { SendButton } from "./AllowWriter";
+import { isMasked, MASKED_NOTE, partText, traceId } from "./record";
 import { readPage } from "./useRecords";
 
 /** Reads one record. The data is null if retention or compaction has removed it. */
@@ -124,15 +125,14 @@ export function RecordDetail({ record, onResend }: { record: StoredRecord; onRes
               Trace
             </LinkButton>
           )}
-          {onResend && !isMasked(record) && (
-            <ActionButton
-              need={["topic.send", quarantinedFrom(record) ?? topic]}
-              small
-              icon="producer"
-              onClick={onResend}
-            >
-              {quarantinedFrom(record) ? "Send a copy to its topic" : "Send a copy"}
-            </ActionButton>
+          {onResend && (
+            <RepairButton record={record} onClick={onResend}>
+              {!isMasked(record) && (
+                <SendButton topic={topic} small onClick={onResend}>
+                  Send a copy
+                </SendButton>
+              )}
+            </RepairButton>
           )}
           <CopyButton
             text={

@@ -1,17 +1,19 @@
 import { useMemo, useState } from "react";
 import { get, type Page } from "../../app/api";
-import { useLoad } from "../../app/hooks";
+import { useApi, useLoad } from "../../app/hooks";
 import { useParam } from "../../app/router";
+import type { QuarantineList } from "../../lib/bodies";
 import { groupByCause, histogram, outcomeBadge, recordsOf, type Cause, type Rejection } from "../../lib/causes";
-import { count, localTime, plural } from "../../lib/format";
+import { count, localTime, plural, UNKNOWN } from "../../lib/format";
 import { withQuery } from "../../lib/urls";
 import {
   Badge,
   Button,
   Card,
-  Empty,
+  Count,
   Loaded,
   MissingNodes,
+  NoItems,
   Segmented,
   Sparkline,
   Stat,
@@ -24,6 +26,7 @@ import { Expander, TopicLink } from "../shared/Names";
 import { TopicPicker } from "../shared/TopicPicker";
 import { CauseDetail } from "./CauseDetail";
 import { NeighboursNotice } from "./NeighboursNotice";
+import { QUARANTINES_PATH } from "./redrive";
 
 const PAGE_SIZE = 1000;
 const POLL_MS = 10_000;
@@ -58,7 +61,7 @@ function Fault({ entry }: { entry: Rejection }) {
   );
 }
 
-function CauseTable({ entries, partial }: { entries: readonly Rejection[]; partial: boolean }) {
+function CauseTable({ entries, missing }: { entries: readonly Rejection[]; missing?: number[] }) {
   const causes = useMemo(() => groupByCause(entries), [entries]);
   const [open, setOpen] = useParam("cause");
   const toggle = ({ key }: Cause) => setOpen(open === key ? "" : key);
@@ -83,7 +86,7 @@ function CauseTable({ entries, partial }: { entries: readonly Rejection[]; parti
     },
     {
       id: "records",
-      label: "Records",
+      label: "Times",
       numeric: true,
       sort: (c) => c.records,
       cell: (c) => (
@@ -104,12 +107,10 @@ function CauseTable({ entries, partial }: { entries: readonly Rejection[]; parti
       cell: (c) => <Time value={c.newest.time} />,
     },
   ];
-  const empty = partial ? (
-    <Empty title="The nodes that responded rejected nothing" />
-  ) : (
-    <Empty icon="ok" title="Nothing was rejected">
-      Every record of this period satisfied its contract. Choose a longer period to look further back.
-    </Empty>
+  const empty = (
+    <NoItems icon="ok" what="rejections" title="Nothing was rejected" missing={missing}>
+      Choose a longer period to look further back.
+    </NoItems>
   );
   return (
     <Table
@@ -127,11 +128,20 @@ function CauseTable({ entries, partial }: { entries: readonly Rejection[]; parti
   );
 }
 
-function Figures({ ledger: { items, next, missing } }: { ledger: Page<Rejection> }) {
+/** The ledger cannot tell this: it has an entry for each verdict, also of records that have left since. */
+function InQuarantine({ topic }: { topic: string }) {
+  const path = withQuery(QUARANTINES_PATH, { topic, limit: 1 });
+  const { data, error, loading } = useApi<QuarantineList>(path, { pollMs: POLL_MS });
+  const kept = <Count value={error ? null : data?.records} accuracy={data?.accuracy} hidden={error?.status === 403} />;
+  const value = loading ? <span aria-busy="true">{UNKNOWN}</span> : kept;
+  return <Stat label="In quarantine now" value={value} note="kept for a redrive" />;
+}
+
+function Figures({ topic, ledger: { items, next, missing } }: { topic: string; ledger: Page<Rejection> }) {
   const records = (outcome: string) =>
     items.reduce((sum, entry) => sum + (entry.outcome === outcome ? recordsOf(entry) : 0), 0);
   const neighbours = items.reduce((sum, entry) => sum + (entry.neighbours ?? 0), 0);
-  const figure = (n: number) => `${count(n)}${next || missing?.length ? "+" : ""}`;
+  const figure = (n: number) => <Count value={n} accuracy={next || missing?.length ? "at-least" : "exact"} />;
   const distinct = (name: (entry: Rejection) => string) => new Set(items.map(name)).size;
   return (
     <div className="stats">
@@ -141,7 +151,7 @@ function Figures({ ledger: { items, next, missing } }: { ledger: Page<Rejection>
         tone={records("refused") ? "bad" : undefined}
         note={neighbours ? `not stored; ${count(neighbours)} only shared a batch` : "not stored"}
       />
-      <Stat label="Quarantined" value={figure(records("quarantined"))} note="kept for a redrive" />
+      <InQuarantine topic={topic} />
       <Stat label="In shadow mode" value={figure(records("shadow"))} note="stored, but invalid" />
       <Stat
         label="Producers"
@@ -165,7 +175,7 @@ export function Causes() {
   });
   return (
     <>
-      {ledger.data && <Figures ledger={ledger.data} />}
+      {ledger.data && <Figures topic={topic} ledger={ledger.data} />}
       {ledger.data && <NeighboursNotice ledger={ledger.data} />}
       <Card flush>
         <div className="toolbar">
@@ -176,12 +186,12 @@ export function Causes() {
           {({ items, next, missing }) => (
             <>
               <MissingNodes nodes={missing} />
-              <CauseTable entries={items} partial={Boolean(missing?.length)} />
+              <CauseTable entries={items} missing={missing} />
               {items.length > 0 && (
                 <div className="table-foot">
                   {next ? "Only the newest " : missing?.length ? "" : "All "}
                   {plural(items.length, "entry", "entries")} of the ledger in this period, back to{" "}
-                  {localTime(items[items.length - 1]?.time ?? "")}.
+                  {localTime(items[items.length - 1]?.time ?? "")}. A record counts again each time that it is sent or redriven.
                   {next && (
                     <Button small busy={ledger.loading} onClick={() => setPages(pages + 1)}>
                       Include older entries

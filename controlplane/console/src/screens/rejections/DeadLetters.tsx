@@ -13,10 +13,9 @@ import { header } from "../records/record";
 import { ActionButton, ActionLink } from "../shared/ActionButton";
 import { GroupLink, TopicLink } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
+import { DEAD_LETTERS_MAX, DEAD_LETTERS_PATH } from "./redrive";
 import { RedriveDialog } from "./RedriveDialog";
 
-export const DEAD_LETTERS_PATH = "/v1/activity/dead-letters";
-export const DEAD_LETTERS_MAX = 1000;
 // A request's head has a limited size, and names can be long.
 const QUERY_MAX = 6000;
 
@@ -106,7 +105,7 @@ export function DeadLettersCard({ query, pageSize = 5, empty }: CardProps) {
     },
   ];
   // The dialog stays when its redrive has emptied the list.
-  const dialog = redriving && <RedriveDialog source={redriving} onClose={() => setRedriving(undefined)} />;
+  const dialog = redriving && <RedriveDialog source={redriving} onChanged={list.reload} onClose={() => setRedriving(undefined)} />;
   const isExpected = list.error?.status === 403;
   const isShown = empty ?? (Boolean(list.data?.total) || cursor.page > 1);
   return (

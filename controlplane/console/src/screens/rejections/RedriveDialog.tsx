@@ -1,166 +1,203 @@
-import { useRef, useState } from "react";
-import { useAction, useLoad } from "../../app/hooks";
+// Redrives, corrects or discards records. The node runs writ redrive for the preview and for the action.
+import { useRef, useState, type ReactNode } from "react";
+import { useAction, useApi, useDebounced, useLoad } from "../../app/hooks";
 import { count, plural } from "../../lib/format";
-import { DELETED_KEYS_GUARD, needsDeletedKeysGuard } from "../../lib/phrases";
+import { DELETED_KEYS_GUARD, needsDeletedKeysGuard, reportsCode } from "../../lib/phrases";
+import { PLAIN_REDRIVE, redriveRequest, redriveWords, type RedriveRequest, type Repair } from "../../lib/repair";
 import { topicPath } from "../../lib/urls";
-import { Badge, Button, Checkbox, Command, Dialog, ErrorNotice, Loaded, Notice, Progress, Stat, Text } from "../../ui";
-import { operate, type Operation } from "../shared/operation";
+import { Button, Checkbox, Command, Dialog, Loaded, Outcome, Progress, Segmented } from "../../ui";
+import { runOperation, type Operation } from "../shared/operation";
+import { textAt, type TopicItem } from "../shared/types";
+import { dryRun, redrivePath, upToNow, useSourceName, type Redriven, type Source } from "./redrive";
+import { Ended, resolvedCount, Samples, Summary } from "./RedriveResult";
+import "./rejections.css";
+import { CorrectionFields, SelectionFields } from "./RepairFields";
+
+const ACTIONS = {
+  redrive: { verb: "Redrive", about: "Records that are valid now are delivered unchanged, and only once, also if you stop and repeat this." },
+  correct: { verb: "Correct", about: "A corrected record must satisfy the contract, and replaces its original." },
+  discard: { verb: "Discard", about: "The records are deleted. This cannot be undone." },
+};
+const ACTION_OPTIONS = Object.entries(ACTIONS).map(([action, { verb }]) => [action, verb] as const);
 
 const FORGOTTEN_IDS_GUARD = "stores-twice";
+const GUARDS: Record<string, string> = {
+  [FORGOTTEN_IDS_GUARD]: "Also redrive dead letters whose results may be stored twice",
+  [DELETED_KEYS_GUARD]: "Also write records that may bring back a deleted key",
+  "reveals-data": "Copy the hidden field to where readers without clearance see it",
+  "loses-records": "Delete these records permanently",
+};
 
-/** A quarantine or, with a group, a dead-letter topic. */
-export interface Source {
-  name: string;
-  /** The topic to which its records belong. */
-  topic: string;
-  group?: string;
+type OnProgress = (operation: Operation<Redriven>) => void;
+
+/** The preview has the request that it is of. Only that request is ever run. */
+function usePreview(source: Source, repair: Repair, storesTwice: boolean, round: number, onProgress: OnProgress) {
+  const settled = useDebounced(repair, 400);
+  const request = redriveRequest(settled, source.group);
+  const load = async (signal: AbortSignal) => {
+    let fixed = request as RedriveRequest;
+    if (fixed.discard && settled.scope !== "chosen" && source.name) fixed = await upToNow(source.name, fixed, signal);
+    const accept = storesTwice ? [FORGOTTEN_IDS_GUARD] : [];
+    return { request: fixed, result: await dryRun(source.topic, { ...fixed, accept }, { signal, onProgress }) };
+  };
+  const key = typeof request === "string" ? null : JSON.stringify([request, source.name, storesTwice, round]);
+  const preview = useLoad(key, load);
+  return settled === repair ? preview : { ...preview, data: undefined, error: undefined, loading: true };
 }
 
-interface Outcome {
-  dry_run: boolean;
-  accepted: number;
-  refused: number;
-  reasons: { records: number; why: string }[];
-  superseded?: number;
-  /** The superseded records that stay in the quarantine. */
-  kept?: number;
-  repeats?: number;
-  reused?: number;
-  /** The refused dead letters that are older than a `once.window` of their service. */
-  past_window?: number;
-  undecided?: number;
+function scrollIntoView(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: "center" });
 }
 
-function Summary({ outcome }: { outcome: Outcome }) {
-  const { dry_run, accepted, refused, reasons, superseded, kept, repeats, reused, undecided } = outcome;
+function Examined({ operation }: { operation?: Operation<Redriven> }) {
+  if (operation?.total == null) return null;
   return (
-    <>
-      <div className="stats">
-        <Stat
-          label={dry_run ? "Would be redriven" : "Redriven"}
-          value={count(accepted)}
-          tone={accepted ? "good" : undefined}
-        />
-        <Stat label="Still invalid" value={count(refused)} tone={refused ? "warning" : undefined} />
-      </div>
-      {reasons.length > 0 && (
-        <ul className="plain-list">
-          {reasons.map(({ records, why }, i) => (
-            <li key={i}>
-              <Badge tone="warning">{count(records)}</Badge>
-              <Text>{why}</Text>
-            </li>
-          ))}
-        </ul>
-      )}
-      {superseded ? (
-        <p>
-          {kept ? "Kept in the quarantine" : "Left out"}, because their keys have newer values:{" "}
-          {plural(superseded, "record")}.
-        </p>
-      ) : null}
-      {undecided ? (
-        <p>Up to {plural(undecided, "more record")} wait for an open transaction. Redrive again later.</p>
-      ) : null}
-      {repeats ? <p>Left out, because the topic already has them: {plural(repeats, "record")}.</p> : null}
-      {reused ? (
-        <p>
-          Kept in the quarantine, because their IDs are in use: {plural(reused, "record")}. To write one, give it a new
-          ID with <code>writ redrive --set</code>.
-        </p>
-      ) : null}
-    </>
+    <div className="stack tight">
+      <Progress label="Offsets examined" value={Number(operation.done)} max={Number(operation.total)} />
+      <small className="muted">
+        {count(operation.done)} of {plural(operation.total, "offset")} examined
+      </small>
+    </div>
   );
 }
 
-export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name">; onClose: () => void }) {
+interface RedriveDialogProps {
+  source: Source;
+  /** If it chooses records, the user cannot select others. */
+  initial?: Repair;
+  /** Called whenever records may have been written or discarded. */
+  onChanged?: () => void;
+  onClose: () => void;
+  /** Shown in place of the selection. */
+  children?: ReactNode;
+}
+
+export function RedriveDialog({ initial = PLAIN_REDRIVE, onChanged, onClose, children, ...props }: RedriveDialogProps) {
+  const source = { ...props.source, name: useSourceName(props.source) };
   const { topic, group } = source;
-  const [overwrite, setOverwrite] = useState(false);
-  const [restores, setRestores] = useState(false);
-  const [storesTwice, setStoresTwice] = useState(false);
-  const [progress, setProgress] = useState<Operation<Outcome>>();
+  const signs = textAt(useApi<TopicItem>(topicPath(topic)).data?.document, "signing", "required") === "true";
+  const [repair, setRepair] = useState(initial);
+  const [accepted, setAccepted] = useState<string[]>([]);
+  const [round, setRound] = useState(0);
+  const [progress, setProgress] = useState<Operation<Redriven>>();
   const stop = useRef<AbortController>();
-  const path = topicPath(topic, "/redrives");
-  const accept = [...(restores ? [DELETED_KEYS_GUARD] : []), ...(storesTwice ? [FORGOTTEN_IDS_GUARD] : [])];
-  const body = { group, overwrite, accept };
-  const preview = useLoad(JSON.stringify(body), (signal) =>
-    operate<Outcome>(path, { ...body, dry_run: true }, { signal, onProgress: setProgress }),
-  );
-  const redrive = useAction(() => {
+  const preview = usePreview(source, repair, accepted.includes(FORGOTTEN_IDS_GUARD), round, setProgress);
+  const request = preview.data?.request ?? redriveRequest(repair, group);
+  const run = useAction(() => {
     stop.current = new AbortController();
-    return operate<Outcome>(path, body, { signal: stop.current.signal, onProgress: setProgress });
+    setProgress(undefined);
+    const options = { signal: stop.current.signal, onProgress: setProgress };
+    const body = { ...preview.data?.request, accept: accepted };
+    return runOperation<Redriven>(redrivePath(topic), body, options).finally(onChanged);
   });
-  const { accepted = 0, superseded = 0, kept = 0, repeats = 0, past_window = 0 } = preview.data ?? {};
-  const isIncomplete = Boolean(redrive.result?.refused || redrive.result?.kept || redrive.result?.undecided);
+  // A guard is accepted for the records of one preview.
+  const edit = (changes: Partial<Repair>) => {
+    setRepair({ ...repair, ...changes });
+    setAccepted([]);
+    run.reset();
+  };
+  const again = () => {
+    edit(initial.scope === "chosen" || run.result?.state !== "succeeded" ? {} : initial);
+    setRound(round + 1);
+  };
+
+  const planned = preview.data?.result;
+  const { superseded = 0, kept = 0, repeats = 0, past_window = 0 } = planned ?? {};
+  const needed: Record<string, boolean> = {
+    [FORGOTTEN_IDS_GUARD]: past_window > 0,
+    [DELETED_KEYS_GUARD]: needsDeletedKeysGuard(run.result?.error ?? preview.error?.message),
+    "reveals-data": reportsCode(run.result?.error, "reveals-data"),
+    "loses-records": Boolean(planned?.discarded),
+  };
+  const hasWork = planned && resolvedCount(planned) + superseded - kept + repeats > 0;
+  const mayRun = hasWork && (repair.action !== "discard" || accepted.includes("loses-records"));
+  // After a failure that has changed nothing, the form stays, so that a guard can be accepted.
+  const isRefused = run.result?.state === "failed" && !run.result.result && !reportsCode(run.result.error, "change.waits");
+  const ended = isRefused ? undefined : run.result;
   const footer = (
     <>
-      {redrive.busy && <Button onClick={() => stop.current?.abort()}>Stop</Button>}
-      <Button onClick={onClose}>
-        {redrive.busy ? "Continue in the background" : redrive.result ? "Done" : "Cancel"}
-      </Button>
-      {!redrive.result && (
+      {run.busy && <Button onClick={() => stop.current?.abort()}>Stop</Button>}
+      {ended && (initial.scope !== "chosen" || ended.state === "canceled") && (
+        <Button onClick={again}>{ended.state === "succeeded" ? "Repair more" : "Continue"}</Button>
+      )}
+      <Button onClick={onClose}>{run.busy ? "Continue in the background" : ended ? "Done" : "Cancel"}</Button>
+      {!ended && (
         <Button
-          kind="primary"
-          disabled={accepted + superseded - kept + repeats === 0}
-          busy={redrive.busy}
-          onClick={() => void redrive.run()}
+          kind={repair.action === "discard" ? "danger" : "primary"}
+          disabled={!mayRun}
+          busy={run.busy}
+          onClick={() => void run.run()}
         >
-          Redrive {preview.data && plural(accepted, "record")}
+          {ACTIONS[repair.action].verb} {planned && plural(resolvedCount(planned), "record")}
         </Button>
       )}
     </>
   );
-  return (
-    <Dialog
-      title={group === undefined ? `Redrive the quarantine of ${topic}` : `Redrive the dead letters of ${group}`}
-      onClose={onClose}
-      footer={footer}
-    >
-      <p className="muted">
-        Each record is validated against the current contract. A redrive can be stopped and repeated; no record is
-        written twice.
-      </p>
-      {redrive.result && (
-        <Notice tone={isIncomplete ? "warning" : "good"} title="The redrive has finished.">
-          {isIncomplete && "Some records were not redriven, and remain."}
-        </Notice>
+  const fields = { source, repair, edit };
+  const form = (
+    <fieldset className="plain-fieldset stack" disabled={run.busy}>
+      <div>
+        <Segmented
+          label="Action"
+          value={repair.action}
+          onChange={(action) => edit({ action: action as Repair["action"] })}
+          options={ACTION_OPTIONS}
+        />
+      </div>
+      <p className="muted">{ACTIONS[repair.action].about}</p>
+      {initial.scope === "chosen" ? children : <SelectionFields {...fields} />}
+      {repair.action === "correct" && <CorrectionFields {...fields} />}
+      {typeof request === "string" ? (
+        <p role="status">{request}</p>
+      ) : (
+        !run.busy &&
+        !run.error && (
+          <Loaded resource={preview} what="a dry run">
+            {({ result }) => <Summary result={result} />}
+          </Loaded>
+        )
       )}
-      <Loaded resource={redrive.result ? { ...preview, data: redrive.result } : preview} what="a dry run">
-        {(outcome) => <Summary outcome={outcome} />}
-      </Loaded>
-      {(redrive.busy || preview.loading) && progress?.total != null && (
-        <div className="stack tight">
-          <Progress label="Records examined" value={Number(progress.done)} max={Number(progress.total)} />
-          <small className="muted">
-            {count(progress.done)} of {plural(progress.total, "record")} examined
-          </small>
-        </div>
-      )}
-      {(superseded > 0 || overwrite) && (
-        <Checkbox checked={overwrite} onChange={setOverwrite}>
+      {repair.action !== "discard" && (superseded > 0 || repair.overwrite) && (
+        <Checkbox checked={repair.overwrite} onChange={(overwrite) => edit({ overwrite })}>
           Also write records whose key has been written or deleted since
         </Checkbox>
       )}
-      {(restores || needsDeletedKeysGuard(preview.error?.message)) && (
-        <Checkbox checked={restores} onChange={setRestores}>
-          Also write records that may bring back a deleted key
-        </Checkbox>
+      {(run.error ?? run.result) && (
+        <div ref={scrollIntoView}>
+          <Outcome action={run} unknown="Records may have been written or discarded." retry={again}>
+            {(operation) => <Ended operation={operation} source={{ topic, group }} />}
+          </Outcome>
+        </div>
       )}
-      {(storesTwice || past_window > 0) && (
-        <Checkbox checked={storesTwice} onChange={setStoresTwice}>
-          Also redrive dead letters whose results may be stored twice
-        </Checkbox>
+      {Object.keys(GUARDS)
+        .filter((guard) => needed[guard] || accepted.includes(guard))
+        .map((guard) => (
+          <Checkbox
+            key={guard}
+            checked={accepted.includes(guard)}
+            onChange={(on) => setAccepted(on ? [...accepted, guard] : accepted.filter((other) => other !== guard))}
+          >
+            {GUARDS[guard]}
+          </Checkbox>
+        ))}
+    </fieldset>
+  );
+  return (
+    <Dialog
+      wide
+      title={group === undefined ? `Repair the quarantine of ${topic}` : `Repair the dead letters of ${group}`}
+      unsaved={!ended && Boolean(repair.condition || repair.assignments || repair.value !== undefined)}
+      onClose={onClose}
+      footer={footer}
+    >
+      {ended ? <Ended operation={ended} source={source} /> : form}
+      {(run.busy || preview.loading) && <Examined operation={progress} />}
+      {typeof request !== "string" && (
+        <div className="long-command">
+          <Command words={redriveWords(topic, { ...request, accept: accepted }, signs)} />
+        </div>
       )}
-      <ErrorNotice error={redrive.error} />
-      <Command
-        words={[
-          "redrive",
-          topic,
-          ...(group === undefined ? [] : ["--group", group]),
-          overwrite && "--overwrite",
-          ...accept.flatMap((guard) => ["--accept", guard]),
-        ]}
-      />
+      {planned && !ended && !run.busy && !run.error && <Samples result={planned} />}
     </Dialog>
   );
 }

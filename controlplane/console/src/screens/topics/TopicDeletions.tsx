@@ -2,13 +2,30 @@
 import { useState } from "react";
 import { ApiError, get, post, request, type Page } from "../../app/api";
 import { navigate } from "../../app/router";
+import type { RecordCount } from "../../lib/bodies";
 import type { Topic } from "../../lib/contract";
+import { amountText } from "../../lib/counts";
 import type { Num } from "../../lib/json";
 import { topicPath, urls, withQuery } from "../../lib/urls";
 import { Menu } from "../../ui";
 import type { Plan } from "../changes/plan";
 import { PlanDialog, type Planned } from "../changes/PlanDialog";
 import { ActionButton } from "../shared/ActionButton";
+
+/**
+ * A guard states an upper limit, because the controller knows only offsets. This replaces it with the leaders' count,
+ * unless they could not count all partitions. `topicOf` returns the topic that a guard is about.
+ */
+async function withCounts(plan: Plan, topicOf: (detail: string) => string | undefined, signal: AbortSignal) {
+  const counted = plan.violations.map(async (violation) => {
+    const name = violation.code === "loses-records" && topicOf(violation.detail);
+    const count = name && (await get<RecordCount>(topicPath(name, "/count"), { signal }).catch(() => undefined));
+    if (!count || (count.accuracy !== "exact" && count.accuracy !== "at-most")) return violation;
+    const records = amountText({ value: count.records, accuracy: count.accuracy }, "record");
+    return { ...violation, detail: `${count.name} holds ${records} now` };
+  });
+  return { ...plan, violations: await Promise.all(counted) };
+}
 
 /** The end offsets are fixed by the plan, so that later records stay, also after an approval. */
 async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
@@ -24,7 +41,7 @@ async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
   const plan = await post<Plan>(topicPath(name, `/cut-plan?starts=${starts}`), {}, { signal });
   if (!plan.violations.length) return { plan }; // every loss of records has a guard
   return {
-    plan,
+    plan: await withCounts(plan, () => name, signal),
     apply: (accepted, headers) =>
       post(withQuery(topicPath(name, `/cut?starts=${starts}`), { accept: accepted.join(",") }), {}, { headers }),
   };
@@ -32,8 +49,10 @@ async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
 
 async function planDeletion(name: string, signal: AbortSignal): Promise<Planned> {
   const { version } = await get<Topic>(topicPath(name), { signal });
+  const plan = await post<Plan>(topicPath(name, "/delete-plan"), {}, { signal });
+  const topicOf = (detail: string) => plan.changes.find((change) => detail.startsWith(`${change.name} `))?.name;
   return {
-    plan: await post<Plan>(topicPath(name, "/delete-plan"), {}, { signal }),
+    plan: await withCounts(plan, topicOf, signal),
     apply: (accepted, headers) =>
       request("DELETE", withQuery(topicPath(name), { accept: accepted.join(",") }), {
         headers: { ...headers, "If-Match": `"${version}"` },

@@ -2,10 +2,10 @@
 import { useApi, type Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
 import { idleSteps, rateCurve, type Activity, type Curves, type TopicActivity } from "../../lib/flows";
-import { count, duration, rate, UNKNOWN } from "../../lib/format";
+import { count, duration, plural, rate, UNKNOWN } from "../../lib/format";
 import type { Num } from "../../lib/json";
 import { urls, withQuery } from "../../lib/urls";
-import { Badge, Chart, MissingNodes, Sparkline } from "../../ui";
+import { Badge, Chart, Count, MissingNodes, Sparkline } from "../../ui";
 
 const CURVES_POLL_MS = 15_000;
 // A request's head has a limited size, and names can be long.
@@ -24,29 +24,16 @@ export function curvesOf(activity: Activity | undefined, name: string): Curves |
   return activity?.items.find((item) => item.name === name);
 }
 
-function Hidden() {
-  return (
-    <span className="muted" title="You lack the permission to see this.">
-      hidden
-    </span>
-  );
-}
-
-export function GroupsCell({ topic: { groups, groups_hidden: hidden } }: { topic: TopicActivity }) {
-  return (
-    <>
-      {hidden ? groups > 0 && `${groups}, others ` : groups}
-      {hidden && <Hidden />}
-    </>
-  );
+export function GroupsCell({ topic }: { topic: TopicActivity }) {
+  return <Count value={topic.groups} hidden={topic.groups_hidden} />;
 }
 
 export function LagCell({ topic }: { topic: TopicActivity }) {
-  return topic.groups_hidden && !topic.groups ? <Hidden /> : <Lag seconds={topic.lag_seconds} behind={topic.behind} />;
+  return topic.groups_hidden && !topic.groups ? <Count value={null} hidden /> : <Lag seconds={topic.lag_seconds} behind={topic.behind} />;
 }
 
 export function RateCell({ topic, activity }: { topic: TopicActivity; activity?: Activity }) {
-  if (topic.discovered) return <Hidden />;
+  if (topic.discovered) return <Count value={null} hidden />;
   const perSecond = topic.records_per_second;
   const curves = curvesOf(activity, topic.name);
   const values = activity && curves && rateCurve(curves, "records", activity.step_seconds);
@@ -61,7 +48,7 @@ export function RateCell({ topic, activity }: { topic: TopicActivity; activity?:
 export function RejectedCell({ topic, records }: { topic: string; records: Num }) {
   if (!records) return <span className="muted">{UNKNOWN}</span>;
   return (
-    <Link to={urls.rejections({ topic })} aria-label={`${count(records)} rejected records`}>
+    <Link to={urls.rejections({ topic })} aria-label={plural(records, "rejected record")}>
       <Badge tone="bad">{count(records)}</Badge>
     </Link>
   );
