@@ -8,8 +8,8 @@ import tempfile
 from suites import suite
 from support.console_browser import browser, expect
 from support.events_node import EventsNode
-from support.teams import admins, apply, set_up, team, topic
-from support.users import PASSWORD, user, writ_as
+from support.teams import add_login, admins, apply, set_up, team, topic
+from support.users import PASSWORD, ask, user, writ_as
 
 from node import main, wait
 
@@ -50,7 +50,7 @@ def properties(n):
 def test_from_a_sample_file_to_a_blocked_rename():
     with EventsNode() as n, tempfile.TemporaryDirectory() as directory, browser(n, signed_in=False) as page:
         set_up(n, "ada sam pia", admins("ada"), team("shop", "sam"), {**team("payments", "pia"), "contact": "#payments-oncall"},
-               {"kind": "Policy", "name": "shop", "prefix": "shop.", "owner": "shop", "discoverable": True})
+               {"kind": "Policy", "name": "shop", "prefix": "shop.", "owner": "shop", "discoverable": True, "team_logins": True})
         samples, contract, service = (pathlib.Path(directory, name) for name in ("orders.jsonl", "orders.yaml", "billing.yaml"))
         samples.write_text(SAMPLES, encoding="utf-8")
         contract.write_text(writ(n, "sam", "new", "topic", "shop.orders", "--from", str(samples)), encoding="utf-8")
@@ -74,6 +74,7 @@ def test_from_a_sample_file_to_a_blocked_rename():
         page.check("inbox")
         page.row("pia").get_by_role("link").click()
         page.shows("Invoices need the totals")
+        page.field("Reason").fill("Agreed with finance")
         page.check("approval")
         page.button("Accept").click()
         page.shows("The change was applied.")
@@ -98,6 +99,7 @@ def test_from_a_sample_file_to_a_blocked_rename():
         page.check("blocked")
         for guard in page.get_by_role("checkbox", name="Accept ").all():
             guard.check()
+        page.field("Reason, for the audit log").fill("The total is net now")
         page.button("Apply").click()
         page.shows("The change waits for a second person.")
         assert "total" in properties(n)
@@ -106,10 +108,109 @@ def test_from_a_sample_file_to_a_blocked_rename():
         page.link("Changes").click()
         page.row("sam").get_by_role("link").click()
         page.shows("amount")
+        page.shows("The total is net now")
         page.check("rename")
+        page.field("Reason").fill("Billing needs a month")
         page.button("Refuse").click()
         page.shows("nothing has changed")
         assert "total" in properties(n) and "amount" not in properties(n)
+
+        sign_in(page, "sam")
+        follow_a_refusal(n, page)
+        edit_without_surprises(n, page)
+        use_a_link_twice(n, page)
+
+
+def follow_a_refusal(n, page):
+    expect(page.row("pia refused it")).to_contain_text("Billing needs a month")
+    login = add_login(n, "sam", "team/shop/app")
+    assert ask(n, login + ":wrong-password", "GET", "/v1/topics")[0] == 401
+    expect(page.row(login)).to_contain_text("log in")
+    page.check("refused-request")
+    page.row("pia refused it").get_by_role("link").click()
+    page.shows("The change was not applied")
+    page.shows("Billing needs a month")
+    page.check("decided")
+    page.link("All changes").click()
+    expect(page.row("sam approved it")).to_contain_text("Agreed with finance")
+    page.check("recently-decided")
+
+
+def edit_without_surprises(n, page):
+    def stored():
+        return n.http("GET", "/v1/topics/shop.orders")[1]["document"]
+
+    def plan(description):
+        page.field("Description").fill(description)
+        page.button("Plan").click()
+        expect(page.button("Apply")).to_be_visible()
+        page.settle()
+
+    editor = "changes/edit?topic=shop.orders"
+    page.open(editor)
+    page.button("Discard it").click()
+    page.button("Plan").click()
+    page.shows("Nothing would change")
+
+    others, compatibility = page.field("The contract without its schema, as JSON"), stored()["value"]["compatibility"]
+    page.get_by_text("All other fields", exact=True).click()
+    valid = others.input_value()
+    others.fill(valid + ",")
+    page.reload()
+    expect(page.get_by_text("is not valid JSON.")).to_be_in_viewport()
+    expect(page.field("Compatibility")).to_have_value(compatibility)
+    expect(page.button("Plan")).to_be_disabled()
+    page.check("typo")
+    others.fill(valid.replace('"shop.orders"', '"shop.second"'))
+    page.button("Plan").click()
+    page.shows("This creates a second topic, shop.second.")
+    page.check("second-topic")
+    page.button("Apply").click()
+    page.shows("The topic shop.second was created. shop.orders is unchanged.")
+
+    page.open(editor)
+    plan("First.")
+    page.field("Reason, for the audit log").fill("Tidying")
+    apply(n, "ada", {**stored(), "description": "Ada's."})
+    page.button("Apply").click()
+    page.shows("the plan has changed meanwhile")
+    expect(page.field("Reason, for the audit log")).to_have_value("Tidying")
+    assert stored()["description"] == "Ada's."
+    page.check("outdated")
+    apply(n, "ada", topic("unrelated", "payments"))
+    page.field("Reason, for the audit log").press("Enter")
+    page.shows("The contract was changed.")
+    assert stored()["description"] == "First."
+
+    page.open(editor)
+    plan("Second.")
+    page.route("**/v1/apply", lambda route: (route.fetch(), route.abort()))
+    page.button("Apply").click()
+    page.shows("Your version of the contract is in force.")
+    page.unroute("**/v1/apply")
+
+    page.shows(f"version {n.http('GET', '/v1/topics/shop.orders')[1]['version']}")
+    page.button("Edit again").click()
+    page.field("Schema").fill(page.field("Schema").input_value().replace('"total"', '"amount"'))
+    plan("Third.")
+    for guard in page.get_by_role("checkbox", name="Accept ").all():
+        guard.check()
+    page.button("Apply").click()
+    page.shows("The change waits for a second person.")
+    writ(n, "pia", "change", "accept", str(n.http("GET", "/v1/changes")[1]["items"][0]["id"]))
+    page.shows("Your version of the contract is in force.")
+    expect(page.locator("main")).not_to_contain_text("Someone else")
+    page.check("in-force")
+
+
+def use_a_link_twice(n, page):
+    link = "#link=" + writ(n, "pia", "console").partition("#link=")[2].split()[0]
+    page.goto(page.origin + "/console/" + link)
+    page.shows("Team payments")
+    sign_in(page, "sam")
+    page.goto(page.origin + "/console/topics" + link)
+    expect(page.get_by_role("dialog")).to_contain_text("still signed in as sam")
+    page.check("used-link")
 
 
 def test_the_form_asks_for_what_a_policy_requires():

@@ -59,14 +59,16 @@ function Workbench({ name, current, reload }: { name: string; current: JsonObjec
     draft.forget();
     setResponse(applied);
   }, [applied, draft]);
-  if (applied && document) return <Applied name={name} document={document} result={applied} />;
-
-  const { result } = planning;
-  const upToDate = result && stringifyJson(result.planned) === stringifyJson(document);
   const startOver = () => {
     draft.reset();
     planning.reset();
+    setResponse(undefined);
+    setReason("");
   };
+  if (applied && document) return <Applied name={name} document={document} result={applied} onEdit={startOver} />;
+
+  const { result } = planning;
+  const upToDate = result && stringifyJson(result.planned) === stringifyJson(document);
   const actions = (
     <>
       {document && <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>}

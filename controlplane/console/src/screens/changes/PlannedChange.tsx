@@ -4,7 +4,7 @@ import type { ApiError } from "../../app/api";
 import { useAction } from "../../app/hooks";
 import type { JsonObject } from "../../lib/json";
 import { toYaml } from "../../lib/yaml";
-import { CopyButton, Empty, Input, Notice, Outcome, Text } from "../../ui";
+import { Button, CopyButton, Empty, Input, Notice, Outcome, Text } from "../../ui";
 import { ActionButton } from "../shared/ActionButton";
 import { reasonHeader } from "../shared/Confirm";
 import { textAt } from "../shared/types";
@@ -15,13 +15,20 @@ import { isWaiting, Submitted } from "./Ended";
 import { Impact, Violations, Weaknesses } from "./Impact";
 import { appliedText, isInForce, mayProceed, renameText, weaknessesOf, type Plan } from "./plan";
 
-/** `result` is the response to the apply, or a later plan without changes. */
-export function Applied({ name, document, result }: { name: string; document: JsonObject; result: Plan }) {
+interface AppliedProps {
+  name: string;
+  document: JsonObject;
+  /** The response to the apply, or a later plan without changes. */
+  result: Plan;
+  onEdit: () => void;
+}
+
+export function Applied({ name, document, result, onEdit }: AppliedProps) {
   return (
     <Notice
       tone="good"
       title={<Text>{appliedText(result, name)}</Text>}
-      action={<CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>}
+      action={<div className="row"><CopyButton text={toYaml(document)}>Copy the YAML</CopyButton><Button onClick={onEdit}>Edit again</Button></div>}
     >
       If your contracts are in Git, commit it there too, or the next apply will undo it.
     </Notice>

@@ -5,7 +5,7 @@ import { count, duration, rate } from "../../lib/format";
 import { toneOf } from "../../lib/health";
 import { withOperand } from "../../lib/text";
 import { urls } from "../../lib/urls";
-import { Card, Chart, Empty, Loaded, Notice, Stat, Table, Text, Time, View, type Column } from "../../ui";
+import { Card, Chart, Loaded, NoItems, Notice, Stat, Table, Text, Time, View, type Column } from "../../ui";
 import { DeadLettersCard } from "../rejections/DeadLetters";
 import { ActionButton } from "../shared/ActionButton";
 import { TopicLink } from "../shared/Names";
@@ -160,7 +160,7 @@ function Details({ group, activity }: { group: Group; activity?: Activity }) {
           rows={group.offsets}
           rowKey={(o) => `${o.topic}/${o.partition}`}
           pageSize={25}
-          empty={<Empty title="The group has no offsets">They appear with its first commit.</Empty>}
+          empty={<NoItems what="offsets of this group" title="The group has no offsets">They appear with its first commit.</NoItems>}
         />
       </Card>
       {shared &&

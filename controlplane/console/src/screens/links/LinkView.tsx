@@ -3,7 +3,7 @@ import { useParam } from "../../app/router";
 import type { LinkedTopic, LinkStatus, Site, StoredLink } from "../../lib/bodies";
 import { count, duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
-import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Tabs, Text, View, type Column } from "../../ui";
+import { Card, HealthBadge, Loaded, NoItems, Notice, Stat, Table, Tabs, Text, View, type Column } from "../../ui";
 import { TopicLink } from "../shared/Names";
 import { Applications } from "./Applications";
 import { useLinkStatus } from "./link";
@@ -124,11 +124,11 @@ function Details({ status }: { status: LinkStatus }) {
             sort={{ by: "state", descending: true }}
             pageSize={50}
             empty={
-              <Empty icon="topic" title="No topic is linked">
+              <NoItems icon="topic" what="linked topics" title="No topic is linked">
                 {site
                   ? "A standby copies all topics of its primary."
                   : "The link copies the topics that match its patterns and that its user may describe."}
-              </Empty>
+              </NoItems>
             }
           />
         </Card>

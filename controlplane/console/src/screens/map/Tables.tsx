@@ -5,7 +5,7 @@ import type { Difference, TopicFlows } from "../../lib/flows";
 import { rate, UNKNOWN } from "../../lib/format";
 import { LAYERS, type Graph, type MapEdge, type MapNode } from "../../lib/map/graph";
 import { urls } from "../../lib/urls";
-import { Badge, Card, Empty, Notice, Table, Text, type Column, type Tone } from "../../ui";
+import { Badge, Card, NoItems, Notice, Table, Text, type Column, type Tone } from "../../ui";
 import { focusUrl } from "./NodeBox";
 import { OverdueLink } from "./OverdueLink";
 
@@ -110,9 +110,9 @@ export function EdgeTable({ graph }: { graph: Graph }) {
     });
   }, [graph]);
   const empty = (
-    <Empty icon="map" title="Nobody uses these topics in the chosen layers.">
+    <NoItems icon="map" what="users of these topics in the chosen layers" title="Nobody uses these topics in the chosen layers.">
       Turn on another layer, or send a record.
-    </Empty>
+    </NoItems>
   );
   return (
     <Table

@@ -4,7 +4,7 @@ import { Link } from "../../app/router";
 import type { Deprecation } from "../../lib/contract";
 import { rate } from "../../lib/format";
 import { withQuery } from "../../lib/urls";
-import { Card, Empty, Loaded, LongName, SearchInput, Table, Text, type Column } from "../../ui";
+import { Card, Loaded, LongName, NoItems, SearchInput, Table, Text, type Column } from "../../ui";
 import { useTextFilter } from "../shared/filter";
 import { DeprecatedBadge } from "../topics/Deprecated";
 
@@ -47,9 +47,9 @@ export function TopicChooser({ url }: { url: (topic: string) => string }) {
     { id: "rate", label: "Records", numeric: true, cell: (topic) => rate(topic.records_per_second) },
   ];
   const empty = (
-    <Empty icon="topic" title="No topic was found">
+    <NoItems icon="topic" what="matching topics" title="No topic was found">
       {search ? "Try a shorter part of the name." : "Create one with writ apply, or ask for the permission to see one."}
-    </Empty>
+    </NoItems>
   );
   return (
     <Card flush title="Choose a topic" actions={<SearchInput label="Find a topic" value={text} onChange={setText} />}>
