@@ -122,7 +122,7 @@ def open_absent_records(page):
 
 def open_a_wide_record_and_empty_its_topic(c, page):
     fields = {f"a_long_name_of_field_{i}": "text " * 20 for i in range(6)}
-    c.make_topic("shop.wide", 1, value={"format": "json", "schema": {"type": "object", "properties": dict.fromkeys(fields, {})}})
+    c.make_topic("shop.wide", 1, value={"format": "json", "schema": {"type": "object", "properties": {name: {} for name in fields}}})
     send(c, "shop.wide", *[{"key": "k" * 40, "value": fields}] * 3)
     page.open("records?topic=shop.wide&open=0@0")
     page.check("wide")

@@ -97,7 +97,7 @@ def follow_an_order(c, page):
     page.keyboard.press("Enter")
     expect(page.field("Time line")).to_contain_text(re.compile(
         "rejected.*must be >= 0.*sales.orders.*payments-cashier.*Attempt 1 failed: The bank timed out.*payments.captured"))
-    page.shows("Payment captured.")
+    expect(page.field("Time line")).to_contain_text(re.compile("log line.*cashier ?Payment captured."))
     page.check("trace")
 
 

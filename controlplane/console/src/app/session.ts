@@ -13,6 +13,8 @@ export interface Session {
   /** No list leaves anything out for lack of a permission. */
   sees_all: boolean;
   teams?: string[];
+  /** The node is that of `writ dev`. */
+  development?: boolean;
   /** Whether access control is on. */
   access: boolean;
   methods: ("token" | "password" | "oidc")[];

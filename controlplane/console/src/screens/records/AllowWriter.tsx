@@ -30,12 +30,18 @@ export function SendButton({ topic, ...button }: { topic: string } & ComponentPr
   return <ActionButton need={["topic.send", topic]} icon="producer" {...button} />;
 }
 
+/** `onDone` follows each plan, because a change that waited may have been approved meanwhile. */
 export function AllowWriter({ topic, principal, onDone }: { topic: string; principal: string; onDone?: () => void }) {
   const [state, setState] = useState<"open" | "done">();
   const team = useProducerTeam(topic);
   if (!team) return null;
   const writer = { principal, topic, team };
+  const clients = principal === "anonymous" ? "without a login" : `that is logged in as ${principal}`;
   const label = `Allow ${principal} to write`;
+  const end = (next: typeof state) => {
+    setState(next);
+    onDone?.();
+  };
   return (
     <div>
       <Button small icon={state === "done" ? "check" : "user"} onClick={() => setState("open")}>
@@ -48,14 +54,11 @@ export function AllowWriter({ topic, principal, onDone }: { topic: string; princ
           kind="primary"
           command={["apply", "-f", "producer.yaml"]}
           prepare={async (signal) => planAdditions(await newProducers(writer, signal), signal)}
-          onDone={() => {
-            setState("done");
-            onDone?.();
-          }}
-          onClose={() => setState(undefined)}
+          onDone={() => end("done")}
+          onClose={() => end(undefined)}
         >
-          <Text>{`A new Producer of the team ${team} lets every client that is logged in as ${principal} write to this topic.`}</Text>{" "}
-          If your documents are in Git, commit it there too.{" "}
+          <Text>{`A new Producer of the team ${team} lets every client ${clients} write to this topic.`}</Text> If your
+          documents are in Git, commit it there too.{" "}
           <CopyButton text={toYaml(producerOf(writer))} label="Copy the YAML" />
         </PlanDialog>
       )}

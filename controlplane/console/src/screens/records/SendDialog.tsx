@@ -1,4 +1,4 @@
-import { useMemo, useState } from "react";
+import { useEffect, useMemo, useRef, useState } from "react";
 import { ApiError, asApiError, get, hasUnknownOutcome, post } from "../../app/api";
 import { useDraft } from "../../app/drafts";
 import { useAction, useDebounced, useLoad } from "../../app/hooks";
@@ -123,6 +123,11 @@ export function SendDialog({ topic, initial, onSent, onClose }: SendDialogProps)
   });
   const { result, doubt } = sending;
   const { denial, reload: checkAgain } = useCheck(["topic.send", topic.name]);
+  // On a narrow screen, the outcome is below the form.
+  const heading = useRef<HTMLSpanElement>(null);
+  useEffect(() => {
+    if (result ?? sending.error ?? denial) heading.current?.scrollIntoView({ block: "center" });
+  }, [result, sending.error, denial]);
   const close = () => {
     if (!doubt && !sending.busy) forget(); // a record in doubt returns, so that it can be sent again
     onClose();
@@ -164,7 +169,9 @@ export function SendDialog({ topic, initial, onSent, onClose }: SendDialogProps)
           <DraftFields draft={draft} partitions={topic.partitions} edit={edit} />
         </fieldset>
         <div className="stack tight">
-          <span className="label">Verdict</span>
+          <span ref={heading} className="label">
+            Verdict
+          </span>
           {doubt && (
             <Notice tone="warning" title="Your record was not confirmed, so it may be stored.">
               {isLost && <Text>{capitalized(sending.error?.message ?? "").replace(/\.?$/, ". ")}</Text>}

@@ -25,11 +25,12 @@ const VALUE_FORMATS = Object.entries(FORMAT_NAMES).filter(([format]) => format !
 
 /** Who gets a Producer. With access control, that is nobody unless the user chooses it. */
 function useWriters(contract: JsonObject) {
-  const { principal, access, teams = [] } = useSession() ?? {};
+  const { principal, access, development, teams = [] } = useSession() ?? {};
   const { value, set, forget } = useDraft("new topic's writers", () => ({ me: !access, application: "" }));
   const signs = textAt(contract, "signing", "required") === "true";
   const isInTeam = teams.includes(textAt(contract, "team")) && textAt(contract, "access") !== "listed";
-  const chosen = [value.me && !isInTeam && principal, value.application.trim()];
+  const mayWrite = isInTeam || (development && principal === "anonymous");
+  const chosen = [value.me && !mayWrite && principal, value.application.trim()];
   const fields = !signs && (
     <>
       <Input
@@ -38,7 +39,7 @@ function useWriters(contract: JsonObject) {
         value={value.application}
         onChange={(application) => set({ ...value, application })}
       />
-      {principal && !isInTeam && (
+      {principal && !mayWrite && (
         <Checkbox checked={value.me} onChange={(me) => set({ ...value, me })}>
           <Text>{`Allow me (${principal}) to send records`}</Text>
         </Checkbox>
