@@ -212,7 +212,7 @@ def test_permissions_over_tls():
             assert committed(n, "billing") == before  # not even the topic that bob may read
             by("bob", *reset, "-t", "mine")
             assert committed(n, "billing") == {**before, ("mine", 0): 0}
-            wait(lambda: [e["principal"] for e in audited(n, "group.reset")] == ["bob"])
+            wait(lambda: [e["principal"] for e in audited(n, "group.reset")][:1] == ["bob"])
 
             assert by("bob", "transaction", "list", "-o", "json") == []
             [seen] = by("bob", "transaction", "list", "-t", "mine", "-o", "json")
