@@ -28,6 +28,14 @@ TOOLS = pathlib.Path(os.environ.get("WRIT_BROWSER_TOOLS") or pathlib.Path(BINARY
 WORK = TOOLS / "firefox" if BROWSER == "firefox" else TOOLS
 AXE = "axe-core-4.14.1.tgz"
 TIMEOUT_MS = 90_000
+# In Firefox, fill() assigns a field's value and sends an event. React notes assignments, and so would see no change.
+# This sets the value again behind React's back, as typing does.
+FILL_AS_TYPED = """addEventListener("input", ({isTrusted, target}) => {
+    if (isTrusted || !target.matches("textarea, input:not([type=checkbox], [type=radio], [type=file])")) return;
+    const text = target.value;
+    target.value = text ? "" : " ";
+    Reflect.set(Object.getPrototypeOf(target), "value", text, target);
+}, true)"""
 
 if pathlib.Path(sys.prefix) != WORK / "venv":
     WORK.mkdir(parents=True, exist_ok=True)
@@ -166,6 +174,8 @@ def browser(c, token=None, at=None, signed_in=True):
             context = program.new_context(viewport={"width": 1440, "height": 900}, reduced_motion="reduce", locale="en-US",
                                           timezone_id="UTC", permissions=permissions)
             context.set_default_timeout(TIMEOUT_MS)
+            if BROWSER == "firefox":
+                context.add_init_script(FILL_AS_TYPED)
             page = Page(context.new_page(), c.url(at, admin=True))
             if signed_in:
                 page.sign_in(token or c.status["token"])
