@@ -75,6 +75,7 @@ def test_dead_letters_and_columns():
         repairs.see_true_counts(c, page)
         repairs.stop_a_redrive(c, page)
         repairs.repair_as_a_member(c, page)
+        repairs.discard_with_approval(c, page)
         repairs.delete_without_the_only_replica(c, page)
 
 

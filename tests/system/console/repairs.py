@@ -188,6 +188,18 @@ def repair_as_a_member(c, page):
         {"n": 0, "currency": "EUR", "email": email}, {"n": 1, "currency": "?", "email": email, "note": email}]
 
 
+def discard_with_approval(c, page):
+    apply(c, None, {"kind": "Policy", "name": "jobs", "prefix": "shop.jobs", "deletion": {"approval": True}})
+    page.context.clear_cookies()
+    page.sign_in(user("ada"))
+    open_dialog(page, "shop.jobs")
+    press(page, "Discard")
+    page.field("Delete these records permanently").check()
+    press(page, "Discard 2 records")
+    page.shows("The change waits for a second person.")
+    expect(stat(page, "Left in the quarantine")).to_have_text("2")
+
+
 def delete_without_the_only_replica(c, page):
     c.make_topic("shop.single", 3, replicas=1)
     lost = next(leader for leader in c.leaders("shop.single") if leader != c.me["id"])

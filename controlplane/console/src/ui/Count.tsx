@@ -16,7 +16,9 @@ interface CountProps extends Amount {
 /** A count, which says so if it is not exact, is unknown, or is hidden from the user. */
 export function Count({ of, many, ...amount }: CountProps) {
   const text = amountText(amount, of, many);
-  const title = amount.hidden ? "You lack the permission to see all of them." : EXPLANATIONS[amount.accuracy ?? "exact"];
+  const title = amount.hidden
+    ? "You lack the permission to see all of them."
+    : EXPLANATIONS[amount.accuracy ?? "exact"];
   return (
     <span className={/\d/.test(text) ? undefined : "muted"} title={title}>
       {text}

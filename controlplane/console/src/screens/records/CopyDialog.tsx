@@ -58,7 +58,10 @@ function RepairRecord({ record, source, onSent, onClose }: CopyProps & { source:
         Record {recordId(record)}: <Text>{setAsideReason(record)}</Text>
       </p>
       {discard.error && (
-        <Notice tone="warning" title="The copy is stored. Unless the original is discarded, a redrive may store it too.">
+        <Notice
+          tone="warning"
+          title="The copy is stored. Unless the original is discarded, a redrive may store it too."
+        >
           <Text>{discard.error.message}</Text>
         </Notice>
       )}

@@ -2,6 +2,7 @@ import { useMemo, useState } from "react";
 import { get, type Page } from "../../app/api";
 import { useApi, useLoad } from "../../app/hooks";
 import { useParam } from "../../app/router";
+import { useSession } from "../../app/session";
 import type { QuarantineList } from "../../lib/bodies";
 import { groupByCause, histogram, outcomeBadge, recordsOf, type Cause, type Rejection } from "../../lib/causes";
 import { count, localTime, plural, UNKNOWN } from "../../lib/format";
@@ -134,7 +135,8 @@ function InQuarantine({ topic }: { topic: string }) {
   const { data, error, loading } = useApi<QuarantineList>(path, { pollMs: POLL_MS });
   const kept = <Count value={error ? null : data?.records} accuracy={data?.accuracy} hidden={error?.status === 403} />;
   const value = loading ? <span aria-busy="true">{UNKNOWN}</span> : kept;
-  return <Stat label="In quarantine now" value={value} note="kept for a redrive" />;
+  const note = useSession()?.sees_all ? "kept for a redrive" : "of topics that you may see";
+  return <Stat label="In quarantine now" value={value} note={note} />;
 }
 
 function Figures({ topic, ledger: { items, next, missing } }: { topic: string; ledger: Page<Rejection> }) {
@@ -191,7 +193,8 @@ export function Causes() {
                 <div className="table-foot">
                   {next ? "Only the newest " : missing?.length ? "" : "All "}
                   {plural(items.length, "entry", "entries")} of the ledger in this period, back to{" "}
-                  {localTime(items[items.length - 1]?.time ?? "")}. A record counts again each time that it is sent or redriven.
+                  {localTime(items[items.length - 1]?.time ?? "")}. A record counts again each time that it is sent or
+                  redriven.
                   {next && (
                     <Button small busy={ledger.loading} onClick={() => setPages(pages + 1)}>
                       Include older entries

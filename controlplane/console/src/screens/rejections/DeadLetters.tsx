@@ -105,7 +105,9 @@ export function DeadLettersCard({ query, pageSize = 5, empty }: CardProps) {
     },
   ];
   // The dialog stays when its redrive has emptied the list.
-  const dialog = redriving && <RedriveDialog source={redriving} onChanged={list.reload} onClose={() => setRedriving(undefined)} />;
+  const dialog = redriving && (
+    <RedriveDialog source={redriving} onChanged={list.reload} onClose={() => setRedriving(undefined)} />
+  );
   const isExpected = list.error?.status === 403;
   const isShown = empty ?? (Boolean(list.data?.total) || cursor.page > 1);
   return (

@@ -14,7 +14,10 @@ import "./rejections.css";
 import { CorrectionFields, SelectionFields } from "./RepairFields";
 
 const ACTIONS = {
-  redrive: { verb: "Redrive", about: "Records that are valid now are delivered unchanged, and only once, also if you stop and repeat this." },
+  redrive: {
+    verb: "Redrive",
+    about: "Records that are valid now are delivered unchanged, and only once, also if you stop and repeat this.",
+  },
   correct: { verb: "Correct", about: "A corrected record must satisfy the contract, and replaces its original." },
   discard: { verb: "Discard", about: "The records are deleted. This cannot be undone." },
 };
@@ -112,13 +115,14 @@ export function RedriveDialog({ initial = PLAIN_REDRIVE, onChanged, onClose, chi
   const hasWork = planned && resolvedCount(planned) + superseded - kept + repeats > 0;
   const mayRun = hasWork && (repair.action !== "discard" || accepted.includes("loses-records"));
   // After a failure that has changed nothing, the form stays, so that a guard can be accepted.
-  const isRefused = run.result?.state === "failed" && !run.result.result && !reportsCode(run.result.error, "change.waits");
+  const isRefused =
+    run.result?.state === "failed" && !run.result.result && !reportsCode(run.result.error, "change.waits");
   const ended = isRefused ? undefined : run.result;
   const footer = (
     <>
       {run.busy && <Button onClick={() => stop.current?.abort()}>Stop</Button>}
       {ended && (initial.scope !== "chosen" || ended.state === "canceled") && (
-        <Button onClick={again}>{ended.state === "succeeded" ? "Repair more" : "Continue"}</Button>
+        <Button onClick={again}>{ended.state === "canceled" ? "Continue" : "Repair more"}</Button>
       )}
       <Button onClick={onClose}>{run.busy ? "Continue in the background" : ended ? "Done" : "Cancel"}</Button>
       {!ended && (

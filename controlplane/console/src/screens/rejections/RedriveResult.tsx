@@ -59,7 +59,11 @@ export function Summary({ result, children }: { result: Redriven; children?: Rea
   return (
     <>
       <div className="stats">
-        <Stat label={`${dry_run ? "Would be" : "Records"} ${verb}`} value={count(n)} tone={n && verb !== "discarded" ? "good" : undefined} />
+        <Stat
+          label={`${dry_run ? "Would be" : "Records"} ${verb}`}
+          value={count(n)}
+          tone={n && verb !== "discarded" ? "good" : undefined}
+        />
         <Stat
           label={dry_run ? `Cannot be ${verb}` : `Could not be ${verb}`}
           value={count(refused)}
@@ -102,7 +106,10 @@ function Conclusion({ operation }: { operation: Operation<Redriven> }) {
     );
   if (reportsCode(error, "change.waits"))
     return (
-      <Notice title="The change waits for a second person." action={<LinkButton to={urls.changes()}>All changes</LinkButton>}>
+      <Notice
+        title="The change waits for a second person."
+        action={<LinkButton to={urls.changes()}>All changes</LinkButton>}
+      >
         <Text>{error}</Text>
       </Notice>
     );

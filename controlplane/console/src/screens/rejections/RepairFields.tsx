@@ -111,7 +111,8 @@ function ValueField({ source: { topic, group }, position, repair, edit }: Fields
   const original = useLoad(where, (signal) => dryRun(topic, { group, where }, { signal }));
   return (
     <Loaded resource={original} what="the value">
-      {({ preview: [stored] = [] }) => {
+      {({ preview }) => {
+        const stored = preview?.[0];
         if (!stored) return <Notice tone="warning">The record has been redriven or discarded meanwhile.</Notice>;
         // A value that cannot be decoded comes as a string.
         const text = typeof stored.before === "string" ? stored.before : valueText(stored.before);

@@ -20,7 +20,12 @@ function Quarantines({ topic }: { topic: string }) {
   const list = useApi<QuarantineList>(withQuery(path, { cursor: cursor.cursor }), { pollMs: POLL_MS });
   const [redriving, setRedriving] = useState<Source>();
   const columns: Column<RecordCount>[] = [
-    { id: "topic", label: "Topic", width: "32%", cell: ({ name }) => <TopicLink name={quarantineSource(name).topic} /> },
+    {
+      id: "topic",
+      label: "Topic",
+      width: "32%",
+      cell: ({ name }) => <TopicLink name={quarantineSource(name).topic} />,
+    },
     {
       id: "records",
       label: "Records",
@@ -55,7 +60,11 @@ function Quarantines({ topic }: { topic: string }) {
     </NoItems>
   );
   return (
-    <Card flush title="Quarantine" subtitle="Invalid records that were kept. A redrive delivers, corrects or discards them.">
+    <Card
+      flush
+      title="Quarantine"
+      subtitle="Invalid records that were kept. A redrive delivers, corrects or discards them."
+    >
       <Loaded resource={list} what="the quarantines">
         {({ items, next, missing, accuracy }) => (
           <>
@@ -72,7 +81,9 @@ function Quarantines({ topic }: { topic: string }) {
           </>
         )}
       </Loaded>
-      {redriving && <RedriveDialog source={redriving} onChanged={list.reload} onClose={() => setRedriving(undefined)} />}
+      {redriving && (
+        <RedriveDialog source={redriving} onChanged={list.reload} onClose={() => setRedriving(undefined)} />
+      )}
     </Card>
   );
 }

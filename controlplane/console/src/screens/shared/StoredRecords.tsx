@@ -8,5 +8,7 @@ import { Count } from "../../ui";
 export function StoredRecords({ topic, of }: { topic: string; of?: string }) {
   const { data, error, loading } = useApi<RecordCount>(topicPath(topic, "/count"), { pollMs: POLL_MS });
   if (loading) return <span aria-busy="true">{UNKNOWN}</span>;
-  return <Count value={error ? null : data?.records} accuracy={data?.accuracy} of={of} hidden={error?.status === 403} />;
+  return (
+    <Count value={error ? null : data?.records} accuracy={data?.accuracy} of={of} hidden={error?.status === 403} />
+  );
 }

@@ -29,7 +29,7 @@ export async function runOperation<T>(
 ): Promise<Operation<T>> {
   let operation = await post<Operation<T>>(path, body, { parse });
   const url = `/v1/operations/${encodeURIComponent(operation.id)}`;
-  for (let failures = 0, isCanceled = false; operation.state === "running"; ) {
+  for (let failures = 0, isCanceled = false; operation.state === "running";) {
     onProgress?.(operation);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     try {

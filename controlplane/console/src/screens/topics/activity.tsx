@@ -29,7 +29,11 @@ export function GroupsCell({ topic }: { topic: TopicActivity }) {
 }
 
 export function LagCell({ topic }: { topic: TopicActivity }) {
-  return topic.groups_hidden && !topic.groups ? <Count value={null} hidden /> : <Lag seconds={topic.lag_seconds} behind={topic.behind} />;
+  return topic.groups_hidden && !topic.groups ? (
+    <Count value={null} hidden />
+  ) : (
+    <Lag seconds={topic.lag_seconds} behind={topic.behind} />
+  );
 }
 
 export function RateCell({ topic, activity }: { topic: TopicActivity; activity?: Activity }) {
