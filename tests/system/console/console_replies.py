@@ -72,6 +72,14 @@ def dismiss(c: Any, page: Page) -> None:
     assert "Bar bezahlt, 5 €" in str(c.http("GET", "/v1/audit?action=overdue.dismiss")[1]["items"])
 
 
+def see_it_as_a_viewer(c: Any, page: Page) -> None:
+    page.context.clear_cookies()
+    page.sign_in(c.http("POST", "/v1/tokens", {"name": "visitor", "role": "viewer"})[1]["token"])
+    page.open("map/overdue")
+    page.shows("Not shown: overdue records that you may not read")
+    page.check("overdue-viewer")
+
+
 def test_overdue_records() -> None:
     with EventsCluster() as c:
         for name in "shop.orders", "shop.paid":
@@ -84,6 +92,7 @@ def test_overdue_records() -> None:
             see_the_map(c, page)
             follow_a_record(c, page)
             dismiss(c, page)
+            see_it_as_a_viewer(c, page)
             c.call("kill", only)
             expect(page.get_by_role("status").filter(has_text="This list is incomplete.")).to_contain_text("shop.refused")
             page.check("overdue-incomplete")

@@ -40,7 +40,12 @@ export function notesOf(node: MapNode): string[] {
       lag,
     ],
     topic: [rate(node.rate), node.unread ? "no reader seen" : derived],
-    group: [lag, (!lag || node.webhook) && (node.partOf ? `${reader} of ${node.partOf}` : reader), node.inferred && "inferred", derived],
+    group: [
+      lag,
+      (!lag || node.webhook) && (node.partOf ? `${reader} of ${node.partOf}` : reader),
+      node.inferred && "inferred",
+      derived,
+    ],
     producer: [node.signed ? "Signs its records" : "Producer"],
     principal: ["Principal"],
     client: ["Unverified client ID"],
