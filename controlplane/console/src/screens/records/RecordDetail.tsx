@@ -9,6 +9,7 @@ import { Signer } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
 import { SendButton } from "./AllowWriter";
 import { isMasked, MASKED_NOTE, partText, traceId } from "./record";
+import "./records.css";
 import { readPage } from "./useRecords";
 
 /** Reads one record. The data is null if retention or compaction has removed it. */
@@ -43,7 +44,7 @@ function Value({ record }: { record: StoredRecord }) {
   if (record.tombstone)
     return <p className="muted">This is a tombstone: it has no value. In a compacted topic it deletes its key.</p>;
   return (
-    <div className="stack tight">
+    <div className={form === "value" ? "stack tight record-value" : "stack tight"}>
       <div>
         <Segmented label="Form of the value" value={form} onChange={setForm} options={FORMS} />
       </div>

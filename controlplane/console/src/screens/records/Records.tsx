@@ -105,7 +105,7 @@ function NoRecords({ selection, more }: { selection: Selection; more: boolean })
   return (
     <Empty icon="records" title="There are no records here">
       {selection.start.from
-        ? "Choose an earlier start."
+        ? "Choose another start."
         : "Follow the topic live to see the first one arrive, or send one."}
     </Empty>
   );
