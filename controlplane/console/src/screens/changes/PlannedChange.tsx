@@ -28,7 +28,12 @@ export function Applied({ name, document, result, onEdit }: AppliedProps) {
     <Notice
       tone="good"
       title={<Text>{appliedText(result, name)}</Text>}
-      action={<div className="row"><CopyButton text={toYaml(document)}>Copy the YAML</CopyButton><Button onClick={onEdit}>Edit again</Button></div>}
+      action={
+        <div className="row">
+          <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>
+          <Button onClick={onEdit}>Edit again</Button>
+        </div>
+      }
     >
       If your contracts are in Git, commit it there too, or the next apply will undo it.
     </Notice>

@@ -160,7 +160,11 @@ function Details({ group, activity }: { group: Group; activity?: Activity }) {
           rows={group.offsets}
           rowKey={(o) => `${o.topic}/${o.partition}`}
           pageSize={25}
-          empty={<NoItems what="offsets of this group" title="The group has no offsets">They appear with its first commit.</NoItems>}
+          empty={
+            <NoItems what="offsets of this group" title="The group has no offsets">
+              They appear with its first commit.
+            </NoItems>
+          }
         />
       </Card>
       {shared &&

@@ -110,7 +110,11 @@ export function EdgeTable({ graph }: { graph: Graph }) {
     });
   }, [graph]);
   const empty = (
-    <NoItems icon="map" what="users of these topics in the chosen layers" title="Nobody uses these topics in the chosen layers.">
+    <NoItems
+      icon="map"
+      what="users of these topics in the chosen layers"
+      title="Nobody uses these topics in the chosen layers."
+    >
       Turn on another layer, or send a record.
     </NoItems>
   );
