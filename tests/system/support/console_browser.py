@@ -7,7 +7,8 @@ installs Playwright and axe beside the program under test, and restarts the test
         page.check()    # axe, in the light and the dark theme
 
 A violation of the Content-Security-Policy, an uncaught exception or a dialog of the browser fails the test.
-With WRIT_SCREENSHOTS=DIRECTORY, check(NAME) also saves screenshots.
+With WRIT_SCREENSHOTS=DIRECTORY, check(NAME) also saves screenshots. Use Chromium for that: in Firefox, Playwright adds
+a style for each, which violates the policy.
 """
 import base64
 import contextlib
