@@ -76,7 +76,7 @@ static bool names_own_login(struct api_ctx *x, struct slice name)
     return api_manages_login(x, api_user_name(x));
 }
 
-static bool asks_for_own_failed_logins(struct api_ctx *x, struct slice name)
+static bool lists_own_failed_logins(struct api_ctx *x, struct slice name)
 {
     (void)name;
     return slice_eq_str(api_query(x, "action"), "login") &&
@@ -166,7 +166,7 @@ static const struct {
     {"getUser", names_own_login},
     {"putUser", names_own_login},
     {"deleteUser", names_own_login},
-    {"listRefusals", asks_for_own_failed_logins},
+    {"listRefusals", lists_own_failed_logins},
     {"listTokens", may_have_tokens},
     {"addToken", adds_own_token},
     {"revokeToken", names_own_token},
