@@ -1,7 +1,7 @@
 """Inputs that release 0.3.0 accepted. Each one is given to that release and to this build.
 
 An input of ACCEPTED must have the same effect in both. An input of REJECTED is ambiguous, unsafe or had a wrong effect,
-and docs/how-to/upgrade.md lists its kind."""
+and CHANGELOG.md lists its kind."""
 import base64
 import gzip
 import json
