@@ -17,6 +17,8 @@ from node import BINARY, ROOT, Node, main
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 NOT_SOURCES = {"build", "node_modules", "target", "venv"}
 INDEX = "docs/README.md"
+README_PATH = "export PATH=$PWD/build/release:$PATH\n"  # the tests provide their own program
+AWAIT_REASON = "timeout 100 sh -c 'until grep \"must be\" /tmp/dev.log; do sleep 0.1; done'\n"
 
 
 def text_of(page):
@@ -30,18 +32,16 @@ def blocks(page, language):
 
 
 def test_readme():
-    """The example is at most 15 lines, and its record is rejected for the reason that the text gives. The lines
-    for HTTP then send a record and show it. The node has the policies of the quickstart's cluster."""
-    lines, over_http = example("README.md", "contract"), example("README.md", "http")
+    """The example is at most 15 lines. Its first record is rejected for the reason that the text gives, and only the
+    second is read back."""
+    lines = example("README.md", "contract") + example("README.md", "records")
     assert lines.count("\n") <= 15, lines
     assert " # " not in "".join(blocks("README.md", "sh"))  # an interactive zsh takes a comment for arguments
-    with Node() as n, tempfile.TemporaryDirectory() as folder:
-        server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
-        policies = "writ apply -f deploy/samples/contracts/policies.yaml\n"
-        told = typed(f"{server} WRIT_EVENTS={n.status['events']}\n{policies}{lines}{over_http}", folder)
-        assert_in_order(("create Policy root", "Applied", "create Topic demo.orders", "3 created",
-                         "Broker failed to validate record", "payload.invalid", "/total", "must be >= 0",
-                         '{"records":[{"partition":0,"offset":0}]}', "\ndata: {", "9.8}"), told)
+    lines = lines.removeprefix(README_PATH).replace("kill $DEV", AWAIT_REASON + "kill $DEV")
+    with tempfile.TemporaryDirectory() as folder:
+        told = typed(with_own_node(lines), folder)
+        assert_in_order(("Broker failed to validate record", '{"records":[{"partition":0,"offset":0}]}', "9.8}\n",
+                         "/total", "must be >= 0", STOPPED), told)
 
 
 def test_first_contract():
@@ -53,8 +53,8 @@ def test_first_contract():
         told = typed(with_own_node(lines), folder)
         assert_in_order(('{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
                          "\ndata: {", "9.8}", "stored in partition 0 at offset 1", "payload.invalid",
-                         "must be >= 0", "must be number", "breaks-schema", "fails for 0 of 2 records",
-                         "1 updated", "rule.failed", "must not exceed the total", "admin  apply", STOPPED), told)
+                         "must be >= 0", "breaks-schema", "1 updated", "rule.failed", "must not exceed the total",
+                         STOPPED), told)
         assert json.dumps(json.loads(example(page, "rejection")), separators=(",", ":")) in told, told
         assert_shown(examples(page, "output"), told)
 
@@ -90,7 +90,8 @@ def test_inspect_topics():
     """The commands list, describe, print and count what the README's example has stored, for a member of its team."""
     with MemberNode() as n, tempfile.TemporaryDirectory() as folder:
         send = """echo '{"total": 7}' | kcat -P -b $BOOTSTRAP -t shop.orders -k o-1; echo sent\n"""
-        contract = re.sub(r"\{kind: (Team|Producer).*\n---\n", "", example("README.md", "contract")).replace("demo", "shop")
+        contract = example("README.md", "contract").removeprefix(README_PATH).replace("demo", "shop")
+        contract = contract.replace("writ dev", "writ apply").replace(" & DEV=$!", "")
         told = typed(contract + send + example("docs/how-to/change-a-contract.md", "inspect"), folder, **n.admit("shop"))
         assert_in_order(("sent\n", "ON_DISK", "shop.orders", "START", *["key o-1"] * 3, "\n1\n"), told)
 
