@@ -11,8 +11,6 @@ derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 partitions: 3
-replicas: 3
-min_insync_replicas: 2
 ---
 # Out. The connector reads only records that satisfy this contract.
 kind: Topic
@@ -23,8 +21,6 @@ derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 partitions: 3
-replicas: 3
-min_insync_replicas: 2
 ---
 kind: Producer
 name: mosquitto-connector

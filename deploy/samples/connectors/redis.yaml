@@ -12,8 +12,6 @@ value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 once: { header: message-id, window: 24h }
 partitions: 3
-replicas: 3
-min_insync_replicas: 2
 ---
 # Out. The connector reads only records that satisfy this contract.
 kind: Topic
@@ -24,8 +22,6 @@ derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 partitions: 3
-replicas: 3
-min_insync_replicas: 2
 ---
 kind: Producer
 name: redis-connector
