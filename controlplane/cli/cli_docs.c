@@ -1,20 +1,24 @@
 /* Prints the reference part of docs/reference/cli.md from the table of commands; with the argument
  * "man" the manual page writ(1). */
+#include "base/check.h"
 #include "base/version.h"
 #include "cli/commands.h"
 
 #include <ctype.h>
 
+static void put_option(const struct cli_option *o)
+{
+    (void)fputs("| ", stdout);
+    if (o->letter != 0)
+        (void)printf("`-%c`, ", o->letter);
+    (void)printf("`--%s%s%s` | %s |\n", o->name, o->value != NULL ? " " : "",
+                 o->value != NULL ? o->value : "", o->about);
+}
+
 static void put_options(const struct cli_option *o)
 {
-    for (; o != NULL && o->name != NULL; o++) {
-        if (o->letter != 0)
-            (void)printf("| `-%c`, `--%s%s%s` | %s |\n", o->letter, o->name,
-                         o->value != NULL ? " " : "", o->value != NULL ? o->value : "", o->about);
-        else
-            (void)printf("| `--%s%s%s` | %s |\n", o->name, o->value != NULL ? " " : "",
-                         o->value != NULL ? o->value : "", o->about);
-    }
+    for (; o != NULL && o->name != NULL; o++)
+        put_option(o);
 }
 
 /* The help's paragraphs, with its indented examples as code. */
@@ -149,7 +153,76 @@ static void put_man(void)
 
 static const char table_head[] = "| Option | Description |\n|---|---|\n";
 
-static void put_section(const struct cli_section *section)
+enum {
+    SHARED_FROM = 3, /* commands that describe an option in the same words */
+    OPTIONS_MAX = 2000,
+};
+
+/* The options of all commands, in the order of the page. */
+struct all_options {
+    const struct cli_option *option[OPTIONS_MAX];
+    size_t n;
+};
+
+static void add_options(struct all_options *all, const struct cli_option *o)
+{
+    for (; o != NULL && o->name != NULL; o++) {
+        ASSERT(all->n < OPTIONS_MAX);
+        all->option[all->n++] = o;
+    }
+}
+
+static bool is_same_option(const struct cli_option *a, const struct cli_option *b)
+{
+    return strcmp(a->name, b->name) == 0 && a->letter == b->letter &&
+           strcmp(a->about, b->about) == 0;
+}
+
+/* Where the shared option of this name first occurs, or all->n if there is none. A name has at most
+ * one, so that a command can refer to it by the name alone. */
+static size_t find_shared(const struct all_options *all, const char *name)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (strcmp(all->option[i]->name, name) != 0)
+            continue;
+        size_t uses = 0;
+        for (size_t j = i; j < all->n; j++)
+            uses += is_same_option(all->option[i], all->option[j]);
+        if (uses >= SHARED_FROM)
+            return i;
+    }
+    return all->n;
+}
+
+static bool is_shared(const struct all_options *all, const struct cli_option *o)
+{
+    size_t i = find_shared(all, o->name);
+    return i < all->n && is_same_option(all->option[i], o);
+}
+
+static void put_command_options(const struct all_options *all, const struct cli_option *options)
+{
+    size_t own = 0;
+    for (const struct cli_option *o = options; o->name != NULL; o++) {
+        if (is_shared(all, o))
+            continue;
+        if (own++ == 0)
+            (void)fputs(table_head, stdout);
+        put_option(o);
+    }
+    size_t shared = 0;
+    for (const struct cli_option *o = options; o->name != NULL; o++) {
+        if (!is_shared(all, o))
+            continue;
+        if (shared == 0)
+            (void)printf("%s[Shared options](#shared-options):", own > 0 ? "\n" : "");
+        (void)printf("%s `--%s`", shared++ > 0 ? "," : "", o->name);
+    }
+    if (shared > 0)
+        (void)puts(".");
+}
+
+static void put_section(const struct all_options *all, const struct cli_section *section)
 {
     (void)printf("\n## %s\n", section->title);
     for (const struct cli_command *k = section->builtin; k != NULL && k->path != NULL; k++)
@@ -161,10 +234,8 @@ static void put_section(const struct cli_section *section)
                      k->arguments[0] != '\0' ? " " : "", k->arguments, toupper(k->about[0]),
                      k->about + 1, k->remote ? "" : " This command does not need a running node.");
         put_more(k->more);
-        if (k->options != NULL) {
-            (void)fputs(table_head, stdout);
-            put_options(k->options);
-        }
+        if (k->options != NULL)
+            put_command_options(all, k->options);
     }
 }
 
@@ -178,7 +249,17 @@ int main(int argc, char **argv)
     put_options(cli_format_options);
     (void)printf("\nCommands that connect to a node accept:\n\n%s", table_head);
     put_options(cli_remote_options);
+    struct all_options all = {0};
+    for (const struct cli_section *const *s = cli_sections; *s != NULL; s++) {
+        for (size_t i = 0; i < (*s)->n; i++)
+            add_options(&all, (*s)->commands[i].options);
+    }
+    (void)printf("\nThe commands that name them accept:\n\n%s", table_head);
+    for (size_t i = 0; i < all.n; i++) {
+        if (find_shared(&all, all.option[i]->name) == i)
+            put_option(all.option[i]);
+    }
     for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
-        put_section(*s);
+        put_section(&all, *s);
     return 0;
 }

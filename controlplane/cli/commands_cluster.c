@@ -89,7 +89,7 @@ static const struct cli_option replace_options[] = {
 };
 static const struct cli_option add_options[] = {
     {"lifetime", 0, "TIME", "how long the token is valid (default: 1h, maximum: 7d)"},
-    {"node", 0, "N", "id of the new node (default: the next free id)"},
+    {"node", 0, "N", "ID of the new node (default: the next free ID)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option job_options[] = {
@@ -208,7 +208,7 @@ static const struct cli_command commands[] = {
      "Use this only if the data directory is lost. Otherwise restart the node. If all of the "
      "node's peers were removed while it was down, first copy peers.json from a running node into "
      "its data directory.\n\n"
-     "Prints the token. The node rejoins under its old id with an empty data directory and copies "
+     "Prints the token. The node rejoins under its old ID with an empty data directory and copies "
      "its replicas from the other nodes. Once it has rejoined, the cluster rejects the old data "
      "directory. Other nodes and clients must be able to reach the node's listeners, so keep the "
      "listener settings in its configuration. --join and --join-token are needed only for the "

@@ -34,7 +34,7 @@ static const struct cli_option flows_options[] = {
 static const struct cli_option list_options[] = {
     {"topic", 't', "TOPIC",
      "list the transactions that are open in this topic, with their start offsets"},
-    {"all", 0, NULL, "include transactional ids that have no open transaction"},
+    {"all", 0, NULL, "include transactional IDs that have no open transaction"},
     END_OF_OPTIONS,
 };
 static const struct cli_option abort_options[] = {
@@ -97,7 +97,7 @@ static const struct cli_command commands[] = {
      "  writ group reset billing --to 2026-12-21T10:00:00Z --execute\n"
      "  writ group reset billing --topic shop.orders:2 --shift 1 --execute\n"},
     {"transaction list", "", 0, 0, list_options, true, true, NULL, "list open transactions",
-     "Lists the oldest transaction first, and only transactional ids on which you have the "
+     "Lists the oldest transaction first, and only transactional IDs on which you have the "
      "describe permission. With --topic, the partitions are asked directly, which also finds "
      "transactions whose coordinator is unavailable. This requires the read permission on the "
      "topic.\n\n"
@@ -105,7 +105,7 @@ static const struct cli_command commands[] = {
      "  writ transaction list --topic shop.payments\n"},
     {"transaction abort", "[ID]", 0, 1, abort_options, true, true, NULL,
      "abort an open transaction",
-     "Aborts the transaction of the transactional id ID in all of its partitions and fences its "
+     "Aborts the transaction of the given transactional ID in all of its partitions and fences its "
      "producer. If the coordinator is unavailable, identify the transaction by topic, partition "
      "and start offset. It is then aborted in that partition only.\n\n"
      "You need the alter permission on the cluster. The audit log records the abort as "

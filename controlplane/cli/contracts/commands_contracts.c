@@ -282,7 +282,7 @@ static const struct cli_command commands[] = {
      "restore a deleted topic",
      "Restores the topic with its records, contract, subjects and committed offsets. This is "
      "possible during the grace period, which a policy can set (deletion.grace). The topic keeps "
-     "its id and its offsets.\n\n"
+     "its ID and its offsets.\n\n"
      "  writ topic undelete shop.orders\n"},
     {"change list", "", 0, 0, NULL, true, true, cli_change_list,
      "list changes that are waiting for approval",
@@ -325,7 +325,7 @@ static const struct cli_command commands[] = {
      "  writ survey kafka-1:9093 --command-config client.properties --out survey/\n"},
     {"registry import", "URL", 1, 1, registry_import_options, true, false, NULL,
      "import schemas from another registry",
-     "Imports subjects, schema ids, settings and modes. Ids are preserved and reserved, so "
+     "Imports subjects, schema IDs, settings and modes. IDs are preserved and reserved, so "
      "existing "
      "records remain readable. The command can be repeated: what was already imported is left "
      "unchanged. Subjects of topics that have a contract are skipped.\n\n"

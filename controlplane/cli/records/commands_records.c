@@ -46,7 +46,7 @@ static const struct cli_option sign_options[] = {
     {"time", 0, "TIME",
      "time of the signature, for testing a contract's time window (default: now)"},
     {"id", 0, "TEXT",
-     "text from which the record id (jti) is derived, for a contract with once (default: random)"},
+     "text from which the record ID (jti) is derived, for a contract with once (default: random)"},
     {"null", 0, NULL, "sign a null value; standard input is not read"},
     {"line", 0, NULL, "sign the first line without its newline, as kcat reads it"},
     {"batch", 0, NULL, "read one value per line and print one signature per line"},
@@ -224,7 +224,7 @@ static const struct cli_command records[] = {
      "A time in --from or --to stands for the first record of each partition with that time or a "
      "later one. If timestamps are out of order, the result can therefore omit records of the "
      "period, and include others.\n\n"
-     "Avro and Protobuf values that carry no schema id (framing: none) are decoded with the "
+     "Avro and Protobuf values that carry no schema ID (framing: none) are decoded with the "
      "schema version that wrote them. If that is in doubt, a warning follows the key or value "
      "(key_warning and value_warning in JSON).\n\n"
      "-o json prints one object per line with topic, partition, offset, time, key, headers and "

@@ -25,6 +25,12 @@ WRONG: dict[str, tuple[str, dict[str, str], str, str]] = {
     "right": ("scram-sha-512", {}, "Permission denied",
               "`writ can NAME write TOPIC` shows which [rule](../how-to/permissions.md) applies."),
 }
+# The words by which most clients name each cause. The page lists only the messages that lack them.
+USUAL = {"password": ("user or password is wrong",),
+         "certificate": ("certificate expired", "expired certificate"),
+         "stranger": ("unknown ca", "unknown certificate authority"),
+         "authority": ("certificate verify failed", "unable to get local issuer certificate", "certificate signed by unknown authority"),
+         "right": ("Topic authorization failed", "TopicAuthorization", "not authorized")}
 
 
 def reason(log):
@@ -110,11 +116,13 @@ def page():
           "their own log at the levels *warning* and *error*. Such text follows \"client log:\". The node's log has more detail.")
     clients = sorted(json.loads(SHOWS.read_text(encoding="utf-8")).values(), key=lambda c: c["order"])
     for name, (_, _, title, advice) in WRONG.items():
-        print(f"\n### {title}\n{advice}\n\n| Client | Message |\n|---|---|")
+        usual = " or ".join(f"`{words}`" for words in USUAL[name])
+        print(f"\n### {title}\n{advice}\n\nThe error contains {usual}, except with these clients:\n\n| Client | Message |\n|---|---|")
         messages: dict[str, list[str]] = {}  # clients with the same message share a row
         for client in clients:
-            if name in client["shows"]:
-                messages.setdefault(client["shows"][name], []).append(client["version"])
+            message = client["shows"].get(name)
+            if message and not any(words in message.partition("its log:")[0] for words in USUAL[name]):
+                messages.setdefault(message, []).append(client["version"])
         for message, versions in messages.items():
             text = message.replace("|", "\\|").replace("<", "&lt;").replace("its log:", "client log:")
             print(f"| {', '.join(versions)} | {text} |")

@@ -121,13 +121,15 @@ def logins(result):
 
 
 def table(clients, columns):
-    """One row for each client, followed by what each column tests."""
-    print("| Client | Language | " + " | ".join(title for title, _, _ in columns) + " | Authentication over TLS |")
-    print("|---" * (len(columns) + 3) + "|")
-    for r in clients:
-        cells = [cell(r, steps + extra(r) if "admin-topics" in steps else steps) for _, steps, _ in columns]
-        print(f"| {r['version']} | {r['language']} | {' | '.join(cells)} | {logins(r) or 'not tested'} |")
-    print("\n| Column | Test |\n|---|---|")
+    """One row for each client, without the tests that all of them pass, followed by what each test does."""
+    cells = {title: [cell(r, steps + extra(r) if "admin-topics" in steps else steps) for r in clients] for title, steps, _ in columns}
+    differing = [title for title, results in cells.items() if set(results) != {"yes"}]
+    print("| Client | Language | " + " | ".join(differing) + " | Authentication over TLS |")
+    print("|---" * (len(differing) + 3) + "|")
+    for i, r in enumerate(clients):
+        print(f"| {r['version']} | {r['language']} | {' | '.join(cells[title][i] for title in differing)} | {logins(r) or 'not tested'} |")
+    print("\nAll these clients pass the tests that have no column.")
+    print("\n| Test | What it checks |\n|---|---|")
     for title, _, tests in columns:
         print(f"| {title} | {tests} |")
 

@@ -1,4 +1,4 @@
-"""Finds the error codes in a response, by the declarations in node/wire/def and the tables of the manual."""
+"""Finds the error codes in a response, by the declarations in node/wire, and reads the manual's table of errors."""
 import collections
 import pathlib
 import re
@@ -25,9 +25,10 @@ def read_structs() -> dict[str, list[Field]]:
             for name, body in re.findall(r"^STRUCT\((\w+),(.*?)^END", text, re.MULTILINE | re.DOTALL)}
 
 
-APIS = {int(row[0]): row[1] for row in table("APIs")}
-FLEXIBLE_FROM = {row[1]: int(row[4]) for row in table("APIs")}
-CODES = {row[1]: int(row[0]) for row in table("Error codes")}
+API_ROWS = re.findall(r'^API\((\d+),\s+\w+,\s+\w+,\s+"(\w+)",(?:\s+\d+,){5}\s+(\d+),', (ROOT / "node/wire/api.def").read_text(), re.MULTILINE)
+APIS = {int(key): name for key, name, _ in API_ROWS}
+FLEXIBLE_FROM = {name: int(version) for _, name, version in API_ROWS}
+CODES = {name: int(code) for code, name in re.findall(r"^ERROR\((-?\d+), (\w+),", (ROOT / "node/wire/error.def").read_text(), re.MULTILINE)}
 STRUCTS = read_structs()
 
 
