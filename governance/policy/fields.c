@@ -49,9 +49,9 @@ static const struct field_choice unknown_fields[] = {
 };
 
 static const struct field_choice framings[] = {
-    {"none", FRAMING_NONE, true, "no schema id; the contract's schema applies"},
+    {"none", FRAMING_NONE, true, "no schema ID; the contract's schema applies"},
     {"confluent", FRAMING_CONFLUENT, true,
-     "prefixed with 0x00 and the schema id, as written by schema registry serializers"},
+     "prefixed with 0x00 and the schema ID, as written by schema registry serializers"},
     {"header", FRAMING_HEADER, true,
      "the header `__value_schema_id` (for keys, `__key_schema_id`) holds the schema's GUID"},
     END_OF_CHOICES,
@@ -100,10 +100,10 @@ static const struct field_choice key_formats[] = {
     {"any", KEY_ANY, true, "keys are not validated"},
     {"string", KEY_STRING, true, "UTF-8 text"},
     {"bytes", KEY_BYTES, true, "any bytes"},
-    {"json", KEY_JSON, true, "as values"},
-    {"avro", KEY_AVRO, true, "as values"},
-    {"protobuf", KEY_PROTOBUF, true, "as values"},
-    {"msgpack", KEY_MSGPACK, true, "as values"},
+    {"json", KEY_JSON, true, NULL},
+    {"avro", KEY_AVRO, true, NULL},
+    {"protobuf", KEY_PROTOBUF, true, NULL},
+    {"msgpack", KEY_MSGPACK, true, NULL},
     END_OF_CHOICES,
 };
 
@@ -134,7 +134,7 @@ static const struct field_choice groups[] = {
 };
 
 static const struct field_choice once_ids[] = {
-    {"signature", ONCE_SIGNATURE, true, "the key id and `jti` of the record's signature"},
+    {"signature", ONCE_SIGNATURE, true, "the key ID and `jti` of the record's signature"},
     {"header", ONCE_HEADER, true, "the value of `once.header`"},
     {"cloudevent", ONCE_CLOUDEVENT, true, "the headers `ce_source` and `ce_id` together"},
     END_OF_CHOICES,
@@ -322,7 +322,8 @@ static const struct field topic_fields[] = {
               "`subject@version`, or to a subject alone for its latest version. They are embedded "
               "in the schema when the contract is applied."},
     {"key.format", FIELD_CHOICE, AT(contract, key.format), .choices = key_formats,
-     .standard = "any", .about = "The format of record keys."},
+     .standard = "any",
+     .about = "The format of record keys. The formats with a schema work as for values."},
     {"key.required", FIELD_BOOL, AT(contract, key.required), .standard = "false",
      .about = "Whether a record without a key is rejected."},
     {"key.window", FIELD_CHOICE, AT(contract, key.window), .choices = key_windows,
@@ -336,7 +337,8 @@ static const struct field topic_fields[] = {
      .item_most = POLICY_KEY_EXAMPLE_MAX_BYTES, .standard = "", .later = true,
      .about = "Keys that must be valid, as for values."},
     {"key.framing", FIELD_CHOICE, AT(contract, key.framing), .choices = framings,
-     .standard = "none", .later = true, .about = "How a key identifies its schema, as for values."},
+     .standard = "none", .later = true,
+     .about = "How a key identifies its schema, as in `value.framing`."},
     {"key.canonical", FIELD_BOOL, AT(contract, key.canonical), .standard = "false", .later = true,
      .about = "Whether HTTP routes write JSON keys in [one spelling](events.md#json-keys), as "
               "Confluent's REST Proxy does. If it is omitted, a new topic with `key.format: json` "
@@ -374,21 +376,22 @@ static const struct field topic_fields[] = {
      .about = "Shorthand for `once: { id: signature, replay: ... }`, and stored in that form."},
     {"once.id", FIELD_CHOICE, AT(contract, once.id), .choices = once_ids, .standard = "null",
      .later = true,
-     .about = "The id by which a record is [stored once](../how-to/exactly-once.md#deduplication). "
+     .about = "The ID by which a record is [stored once](../how-to/exactly-once.md#deduplication). "
               "Default: `header` "
               "if `once.header` is set, otherwise no deduplication."},
     {"once.header", FIELD_TEXT, AT(contract, once.header), .most = POLICY_HEADER_NAME_MAX,
      .standard = "", .later = true,
-     .about = "The header that holds the record id. Each record must carry it, with a value."},
+     .about = "The header that holds the record ID. Each record must carry it, with a value."},
     {"once.window", FIELD_DURATION, AT(contract, once.window_ms), .least = 1000,
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
-     .about = "How long an id is remembered after its record is stored. Default: as long as the "
-              "topic keeps records, but at most `30d`. A topic that has `1h` keeps it if the field "
-              "is omitted."},
+     .about = "How long after a record is stored another one with its ID counts as a duplicate. "
+              "Default: `retention.time`, but at most `30d`; with `retention.cleanup: compact`, "
+              "`30d`. To lengthen a window of `1h`, state the new one, because omitting the field "
+              "keeps that value."},
     {"once.replay", FIELD_CHOICE, AT(contract, once.replay), .choices = replays, .standard = "null",
      .later = true,
-     .about = "The scope within which an id is unique. If it is omitted, a topic that has `once` "
-              "keeps its scope, and any other gets `topic`."},
+     .about = "The scope within which an ID is unique. Default: `topic`. Omitting the field does "
+              "not change the scope of a topic that already has `once`."},
     {"retention.time", FIELD_DURATION, AT(contract, retention.time_ms), .least = 1000,
      .most = INT64_MAX, .standard = "7d",
      .about = "How long records are kept; `forever` means no time limit."},

@@ -112,9 +112,8 @@ static const struct field policy_fields[] = {
               "and in which mode. Default: `ignore`."},
     {"proposals", FIELD_CHOICE, AT(policy, proposals), .choices = proposals, .standard = "null",
      .later = true,
-     .about = "What happens when a serializer registers a new schema for a topic with a contract. "
-              "`review` (the default): the team decides. `compatible`: a compatible schema is "
-              "applied immediately ([schema registry](registry.md))."},
+     .about = "What happens when a serializer [registers a new schema](registry.md#proposals) for "
+              "a topic with a contract. Default: `review`."},
     {"deletion.grace", FIELD_DURATION, AT(policy, deletion_grace_ms), .least = 0,
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
      .about = "How long a deleted topic can be restored with its records ([deleting a "

@@ -17,11 +17,11 @@ KEY("data", data, TEXT, "", 0, 1000, "/var/lib/writ",                           
     "Data directory. It holds all of the node's state: identity, catalogue, journal and "          \
     "segments. It is created at the first start if its parent exists.")                            \
 KEY("node", node, NUMBER, "", 1, INT32_MAX, "1",                                                  \
-    "Node id, fixed for the life of the data directory. If set, it must match the id in the "      \
-    "data directory, bundle or join token. If unset, that id is used; a node that starts a new "   \
-    "cluster alone has id 1.")                                                                     \
+    "Node ID, fixed for the life of the data directory. If set, it must match the ID in the "      \
+    "data directory, bundle or join token. If unset, that ID is used; a node that starts a new "   \
+    "cluster alone has ID 1.")                                                                     \
 KEY("node-from-hostname", node_from_hostname, BOOL, "off", 0, 0, NULL,                             \
-    "If node is unset, the id is the number at the end of the host name plus 1. The pod "          \
+    "If node is unset, the ID is the number at the end of the host name plus 1. The pod "          \
     "writ-0 of a StatefulSet is node 1.")                                                          \
 KEY("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",                                \
     "File created by writ init that identifies this node as one of a cluster's initial "           \
@@ -29,7 +29,7 @@ KEY("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",             
     "bundle or join, the node starts a new single-node cluster (see new-cluster).")                \
 KEY("join", join, TEXT, "", 0, 1000, "http://10.0.0.1:9192",                                       \
     "Admin address of any node of the cluster to join at the first start. Several "                \
-    "comma-separated addresses are tried in order. The cluster assigns the node id.")              \
+    "comma-separated addresses are tried in order. The cluster assigns the node ID.")              \
 KEY("join-ca", join_ca, TEXT, "", 0, 1000, "/etc/writ/ca.crt",                                     \
     "File with the authorities trusted for an https:// address in join. Empty: the file that "     \
     "the environment variable WRIT_CA names, or the system's.")                                    \
@@ -41,13 +41,13 @@ KEY("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin
     "File with the admin token for a cluster that this node creates: 32 random bytes in "          \
     "base64url. An existing cluster keeps its token. Empty: only the nodes have tokens.")          \
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
-    "Allows a node with an id above 1 to start a new cluster from an empty data directory. "       \
+    "Allows a node with an ID above 1 to start a new cluster from an empty data directory. "       \
     "Otherwise such a node refuses to start, because its disk may be unmounted or lost. Pass "     \
     "this as a flag for one start; do not put it in the file.")                                    \
 KEY("cluster-id", cluster_id, TEXT, "", 0, 63, NULL,                                               \
     "If set, the data directory must belong to this cluster, and an empty directory is "           \
     "rejected unless bundle or join is set. This prevents a node with an unmounted disk from "     \
-    "starting a new cluster. writ init and writ status print the id.")                             \
+    "starting a new cluster. writ init and writ status print the ID.")                             \
 KEY("open", is_open, BOOL, "off", 0, 0, NULL,                                                      \
     "on: this node may create a cluster that other machines can use without a login. Otherwise "   \
     "a new cluster's listeners must be on loopback addresses or require a login, which the "       \
@@ -59,7 +59,7 @@ KEY("governance", governance, GOVERNANCE, "on", 0, 0, NULL,                     
     "contract, and existing contracts are enforced. off: contracts are not enforced.")             \
 SECTION("Forming a cluster from names")                                                            \
 KEY("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3",                    \
-    "The nodes in the order of their ids, as HOST or HOST:PORT of the formation listener. "        \
+    "The nodes in the order of their IDs, as HOST or HOST:PORT of the formation listener. "        \
     "Separate them by commas, or give a list. A node with an empty data directory joins their "    \
     "cluster, or forms one with them if all respond and all are empty. The node's own entry "      \
     "is found by its host name, and gives the defaults of node and advertise-host.")               \
@@ -301,8 +301,8 @@ KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL
     "Memory for recently seen signatures, used to detect replays. When it is full, signed "        \
     "topics return a retriable error.")                                                            \
 KEY("once-memory", once_memory_bytes, SIZE, "256MiB", KIB(64), INT64_MAX, NULL,                    \
-    "Memory for deduplication, allocated on demand: idempotency keys, the newest ids of `once`, "  \
-    "and filters for the ids on the disk. The default has full filters for 100 million ids.")      \
+    "Memory for deduplication, allocated on demand: idempotency keys, the newest IDs of `once`, "  \
+    "and filters for the IDs on the disk. The default has full filters for 100 million IDs.")      \
 KEY("idempotency-window", idempotency_window_ms, DURATION, "15m", SECONDS(1), DAYS(7), NULL,       \
     "How long the `Idempotency-Key` of an HTTP request is remembered. Each of its records uses "   \
     "`once-memory` for this time. Set the same value on all nodes.")                               \

@@ -29,7 +29,7 @@ static const struct field team_fields[] = {
 
 static const struct field producer_fields[] = {
     {"name", FIELD_NAME, AT(producer, name), .least = 1, .most = POLICY_PRODUCER_NAME_MAX,
-     .about = "The application's name, which is the first part of its key ids."},
+     .about = "The application's name, which is the first part of its key IDs."},
     {"team", FIELD_NAME, AT(producer, team), .least = 1, .most = POLICY_NAME_MAX,
      .about = "The team that owns the application. It must exist."},
     {"description", FIELD_TEXT, AT(producer, description), .most = POLICY_TEXT_MAX, .standard = "",
@@ -118,8 +118,10 @@ static const struct field key_fields[] = {
 
 const struct field_table team_table = {"Team", "The owner of topics and producers.", team_fields,
                                        COUNT(team_fields)};
-const struct field_table producer_table = {"Producer", "An application that writes records.",
-                                           producer_fields, COUNT(producer_fields)};
+const struct field_table producer_table = {
+    "Producer",
+    "A service, also one that only reads: its logins, its keys, and what it writes and reads.",
+    producer_fields, COUNT(producer_fields)};
 const struct field_table reply_table = {"Reply of a Producer",
                                         "A promise to answer the records of one topic.",
                                         reply_fields, COUNT(reply_fields)};
