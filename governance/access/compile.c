@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "policy/access/ownership.h"
+#include "policy/access/unknown_groups.h"
 
 #include <stdlib.h>
 
@@ -251,16 +252,22 @@ static void add_grant(struct access_builder *b, const struct grant *g)
             put_all(b, &g->principals, whole[i], item);
 }
 
+static void add_grant_to_group(struct access_builder *b, const struct grant *g, struct slice name)
+{
+    uint8_t digest[ISSUER_GROUP_BYTES];
+    issuer_group_digest(name, digest);
+    struct slice key = issuer_group_key(digest, arena_alloc(&b->rules->arena, GROUP_KEY_BYTES));
+    struct grant one = *g;
+    one.principals = (struct name_list){&key, 1};
+    add_grant(b, &one);
+}
+
 static void add_grant_to_groups(struct access_builder *b, const struct grant *g)
 {
-    for (size_t i = 0; i < g->issuer_groups.n; i++) {
-        uint8_t digest[ISSUER_GROUP_BYTES];
-        issuer_group_digest(g->issuer_groups.item[i], digest);
-        struct slice key = issuer_group_key(digest, arena_alloc(&b->rules->arena, GROUP_KEY_BYTES));
-        struct grant one = *g;
-        one.principals = (struct name_list){&key, 1};
-        add_grant(b, &one);
-    }
+    for (size_t i = 0; i < g->issuer_groups.n; i++)
+        add_grant_to_group(b, g, g->issuer_groups.item[i]);
+    if (grant_denies_issuer_groups(g))
+        add_grant_to_group(b, g, ISSUER_GROUPS_UNKNOWN);
 }
 
 static bool lists_own_login(const struct producer *p)

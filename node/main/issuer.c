@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "oidc/sign_in.h"
+#include "policy/access/unknown_groups.h"
 #include "threads/thread.h"
 
 #include <stdio.h>
@@ -28,26 +29,30 @@ int issuer_start(struct node *n, struct err *err)
 
 _Static_assert((int)JWT_GROUPS_MAX <= (int)ISSUER_GROUPS_MAX, "no group is left out");
 
-static void copy_groups(const struct jwt_profile *p, struct issuer_groups *out)
+static void copy_groups(const struct node *n, const struct jwt_profile *p,
+                        struct issuer_groups *out)
 {
     const char *name = p->groups;
+    if (!*n->config.oauth_groups_claim)
+        (void)issuer_groups_add(out, ISSUER_GROUPS_UNKNOWN);
     for (size_t i = 0; i < p->groups_n; i++, name += strlen(name) + 1)
         (void)issuer_groups_add(out, slice_str(name));
 }
 
-static void enter_as(const struct jwt_who *who, struct caller *c)
+static void enter_as(const struct node *n, const struct jwt_who *who, struct caller *c)
 {
     if (!caller_enter(c, CALLER_OAUTH, slice_str(who->principal)))
         return;
     c->credential.expires_ms = who->expires_ms;
-    copy_groups(&who->profile, &c->groups);
+    copy_groups(n, &who->profile, &c->groups);
 }
 
 bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user[128],
                   int64_t *expires_ms, struct issuer_groups *groups)
 {
+    const struct node *n = arg;
     struct jwt_who who;
-    if (oidc_verify((struct oidc *)arg, token, now_ms, &who, NULL))
+    if (oidc_verify(n->oidc, token, now_ms, &who, NULL))
         return false;
     if (!caller_name_ok(slice_str(who.principal))) { /* Grants would read team:shop as a group */
         log_event(LOG_WARN, "main", "a token is of nobody", LOG_T("principal", who.principal));
@@ -55,7 +60,7 @@ bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user
     }
     memcpy(user, who.principal, sizeof who.principal);
     *expires_ms = who.expires_ms;
-    copy_groups(&who.profile, groups);
+    copy_groups(n, &who.profile, groups);
     return true;
 }
 
@@ -64,7 +69,7 @@ void issuer_enter(const struct node *n, struct slice token, struct caller *c)
     struct jwt_who who;
     if (n->oidc && memchr(token.p, '.', token.n) &&
         !oidc_verify(n->oidc, token, thread_time_ms(), &who, NULL))
-        enter_as(&who, c);
+        enter_as(n, &who, c);
 }
 
 static bool has_group_grant(const struct view *v, bool only_deny)
@@ -119,7 +124,7 @@ int issuer_sign_in(void *arg, const struct api_issuer_step *step, struct bytes *
         rc = sign_in_identify(&sign_in, &who, err);
     struct api_issuer_login login = {0};
     if (rc == 0) {
-        enter_as(&who, &login.caller);
+        enter_as(n, &who, &login.caller);
         (void)snprintf(login.name, sizeof login.name, "%s", who.profile.name);
         bytes_add(out, &login, sizeof login);
         if (caller_has_entered(&login.caller))

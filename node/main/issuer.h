@@ -11,7 +11,7 @@ struct api_issuer_step;
 struct view;
 
 int issuer_start(struct node *n, struct err *err);
-/* The token callback of broker_config. `arg` is the node's oidc; `user` receives the principal,
+/* The token callback of broker_config. `arg` is the node; `user` receives the principal,
  * NUL-terminated. */
 bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user[128],
                   int64_t *expires_ms, struct issuer_groups *groups);

@@ -380,7 +380,7 @@ static int start_runtime(struct node *n, struct err *err)
                    .groups_partitions = (int32_t)c->groups_partitions,
                    .transaction_timeout_max_ms = (int32_t)c->transaction_max_timeout_ms,
                    .login_session_ms = c->login_lifetime_ms,
-                   .tokens = {.check = n->oidc ? issuer_check : NULL, .arg = n->oidc},
+                   .tokens = {.check = n->oidc ? issuer_check : NULL, .arg = n},
                    .tier = start_tier_config(n),
                    .seed = seed[0]},
         .tier_store = *c->tier_store ? &tier_store : NULL,

@@ -8,6 +8,7 @@
 #include "decide/sponsors.h"
 #include "policy/access/caller.h"
 #include "policy/access/ownership.h"
+#include "policy/access/unknown_groups.h"
 
 enum { TOKEN_TOPICS_MAX = 100 };
 
@@ -88,10 +89,9 @@ static bool is_denied_by_issuer_group(const struct plan *p)
     size_t from = 0, n = groups.n ? view_documents_of(p->v, DOCUMENT_GRANT, &from) : 0;
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(p->v, i)->document->grant;
-        for (size_t k = 0; g->deny && k < g->issuer_groups.n; k++)
-            if ((g->role != ACCESS_ROLE_NONE || g->operations) &&
-                issuer_groups_have(groups, g->issuer_groups.item[k]))
-                return true;
+        if (g->deny && (g->role != ACCESS_ROLE_NONE || g->operations) &&
+            grant_applies_to_issuer_groups(g, groups))
+            return true;
     }
     return false;
 }

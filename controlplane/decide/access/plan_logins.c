@@ -6,6 +6,7 @@
 #include "catalogue/access/users.h"
 #include "decide/plan_caller.h"
 #include "policy/access/ownership.h"
+#include "policy/access/unknown_groups.h"
 
 static bool is_service_name(struct slice name)
 {
@@ -21,10 +22,8 @@ static bool is_service_name(struct slice name)
 /* Does the Grant name the requester, but not the logins of the team? */
 static bool singles_out(struct plan *p, const struct grant *g, struct slice team)
 {
-    bool names_requester = false;
-    for (size_t i = 0; i < g->issuer_groups.n; i++)
-        names_requester |= issuer_groups_have(issuer_groups_digests(&p->r->caller.groups),
-                                              g->issuer_groups.item[i]);
+    bool names_requester =
+        grant_applies_to_issuer_groups(g, issuer_groups_digests(&p->r->caller.groups));
     for (size_t i = 0; i < g->principals.n; i++) {
         struct slice who = g->principals.item[i];
         bool is_team = slice_take(&who, "team:");

@@ -255,6 +255,12 @@ def test_doubtful_settings() -> None:
         wait(lambda: n.metric("writ_oauth_keys"))
         for audience, status in ("CN=writ,O=shop", 200), ("O=shop", 401):
             assert n.events("GET", "/v1/topics", token=issuer.token("named", aud=audience), admin=True).status == status
+        # This node cannot tell who is in the group, so the deny applies to every OAuth login, and only to what it names.
+        apply(n, '{kind: Grant, name: ann, principals: [ann], operations: [read], topics: [shop.t, shop.u]}')
+        member = issuer.token("ann", aud="CN=writ,O=shop", groups=["barred", "staff"])
+        for topic, status in ("shop.u", 200), ("shop.t", 403), ("shop.v", 403):
+            n.make_topic(topic, writers=("admin",), mode="off")
+            wait(lambda t=topic, s=status: n.events("GET", f"/v1/topics/{t}/records", token=member).status == s)
         wait(lambda: "set oauth-groups-claim" in str(n.http("GET", "/v1/status")[1]["alarms"]))
         deny = {"issuer_groups": ["staff"], "effect": "deny", "operations": ["all"], "cluster": True}
         assert "is not in that group" in str(n.http("PUT", "/v1/grants/deny", deny))
