@@ -138,6 +138,13 @@ static bool is_for_audience(const struct jwt_rules *r, const struct token *t)
     return false;
 }
 
+/* OpenID Connect Core, 5.1. Some issuers omit the claim, and Amazon Cognito writes a string. */
+static bool has_unverified_email(const struct json_doc *d)
+{
+    uint32_t at = json_get(d, 0, "email_verified");
+    return json_type(d, at) == JSON_FALSE || has(d, "email_verified", SLICE_LIT("false"));
+}
+
 static int take_principal(const struct jwt_rules *r, struct token *t, struct jwt_who *out,
                           struct err *err)
 {
@@ -149,6 +156,8 @@ static int take_principal(const struct jwt_rules *r, struct token *t, struct jwt
         if (name.p[i] < ' ' || name.p[i] == 0x7f)
             return err_set(err, ERR_DENIED, "the token's claim \"%s\" has control characters",
                            r->claim);
+    if (strcmp(r->claim, "email") == 0 && has_unverified_email(&t->claims))
+        return err_set(err, ERR_DENIED, "the issuer has not verified the token's email address");
     memcpy(out->principal, name.p, name.n);
     out->principal[name.n] = '\0';
     return 0;

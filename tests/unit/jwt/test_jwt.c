@@ -262,6 +262,38 @@ static void test_scope(void **state)
     bytes_free(&token);
 }
 
+static void test_an_email_address_must_not_be_unverified(void **state)
+{
+    static const struct {
+        const char *claim, *member;
+        bool is_accepted;
+    } cases[] = {{"email", "\"email_verified\":true", true},
+                 {"email", "\"x\":1", true},
+                 {"email", "\"email_verified\":false", false},
+                 {"email", "\"email_verified\":\"false\"", false},
+                 {"sub", "\"email_verified\":false", true}};
+    struct bytes token = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct jwt_terms terms = {
+            .issuer = "https://issuer", .audience = "writ", .claim = cases[i].claim, .scope = ""};
+        struct jwt_keys *keys;
+        struct jwt_who who;
+        struct err err;
+        char claims[300];
+        assert_int_equal(jwt_keys_read(slice_str(examples[3].keys), &keys, &err), 0);
+        struct jwt_rules *r = jwt_rules_new(&terms, keys);
+        (void)snprintf(claims, sizeof claims, "{" SAYS ENDS ",\"email\":\"a@example.com\",%s}",
+                       cases[i].member);
+        sign(&token, HEADER, claims);
+        /* The key is another issuer's, so acceptable claims fail there. */
+        assert_int_equal(jwt_verify(r, bytes_slice(&token), (int64_t)NOW_S * 1000, &who, &err),
+                         cases[i].is_accepted ? ERR_NOT_FOUND : ERR_DENIED);
+        jwt_rules_drop(r);
+    }
+    bytes_free(&token);
+}
+
 static void test_keys(void **state)
 {
 #define X   "\"x\":\"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo\""
@@ -337,6 +369,7 @@ int main(void)
         cmocka_unit_test(test_forms),
         cmocka_unit_test(test_scope),
         cmocka_unit_test(test_groups),
+        cmocka_unit_test(test_an_email_address_must_not_be_unverified),
         cmocka_unit_test(test_keys),
     };
     return cmocka_run_group_tests(tests, enter, leave);
