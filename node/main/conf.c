@@ -266,6 +266,9 @@ int conf_args(struct config *c, int argc, char **argv, struct err *err)
                 return rc;
             i += took;
         }
+        /* In the file, it would also apply to a later start whose disk is not mounted. */
+        if (pass == 0)
+            c->new_cluster = false;
     }
     return 0;
 }

@@ -43,7 +43,7 @@ KEY("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
     "Allows a node with an ID above 1 to start a new cluster from an empty data directory. "       \
     "Otherwise such a node refuses to start, because its disk may be unmounted or lost. Pass "     \
-    "this as a flag for one start; do not put it in the file.")                                    \
+    "this as a flag for one start. It is ignored in the file.")                                    \
 KEY("cluster-id", cluster_id, TEXT, "", 0, 63, NULL,                                               \
     "If set, the data directory must belong to this cluster, and an empty directory is "           \
     "rejected unless bundle or join is set. This prevents a node with an unmounted disk from "     \
@@ -147,11 +147,12 @@ KEY("oauth-jwks-ca", oauth_jwks_ca, TEXT, "", 0, 1000, "/etc/writ/issuer-ca.crt"
     "File with the authorities trusted when the issuer's keys are fetched. Empty: the system's.")  \
 KEY("oauth-jwks-token-file", oauth_jwks_token_file, TEXT, "", 0, 1000, "/etc/writ/issuer.token",   \
     "File with a bearer token for fetching the issuer's keys, read again for each fetch.")         \
-KEY("oauth-principal-claim", oauth_principal_claim, TEXT, "sub", 1, 100, "preferred_username",     \
-    "The token claim used as the principal's name.")                                               \
+KEY("oauth-principal-claim", oauth_principal_claim, TEXT, "sub", 1, 100, NULL,                     \
+    "The token claim used as the principal's name. It must be unique, and users must not be "      \
+    "able to change it.")                                                                          \
 KEY("oauth-groups-claim", oauth_groups_claim, TEXT, "", 0, 255, "groups",                          \
     "The token claim that lists the groups for a Grant's issuer_groups, or a path such as "        \
-    "realm_access.roles. Empty: nobody is in a group.")                                            \
+    "realm_access.roles. Empty: such Grants allow nothing, and deny to every OAuth login.")        \
 KEY("oauth-scope", oauth_scope, TEXT, "", 0, 255, "kafka",                                         \
     "If set, a scope that tokens must list in \"scope\" or \"scp\".")                              \
 KEY("oauth-clock-skew", oauth_clock_skew_ms, DURATION, "30s", 0, SECONDS(600), NULL,               \

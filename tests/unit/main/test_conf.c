@@ -144,7 +144,7 @@ static void test_flags(void **state)
     struct err err;
     char path[] = "/tmp/writ-config-XXXXXX";
     int fd = mkstemp(path);
-    assert_int_equal(write(fd, "node: 3\nmemory: 64MiB\n", 22), 22);
+    assert_int_equal(write(fd, "node: 3\nmemory: 64MiB\nnew-cluster: on\n", 38), 38);
     close(fd);
     char *argv[] = {"--memory=100MiB", "--config", path, "--data", "/d"};
     conf_defaults(&c);
@@ -152,6 +152,7 @@ static void test_flags(void **state)
     assert_int_equal(c.node, 3);
     assert_int_equal(c.memory_bytes, 100 << 20); /* a flag beats the file wherever it stands */
     assert_string_equal(c.data, "/d");
+    assert_false(c.new_cluster); /* only the flag counts */
     unlink(path);
     char *switches[] = {"--new-cluster", "--governance", "--data", "/d", "--journal-direct"};
     conf_defaults(&c);
