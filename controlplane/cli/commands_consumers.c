@@ -114,8 +114,9 @@ static const struct cli_command commands[] = {
      "  writ transaction abort -t shop.payments -p 0 --start-offset 4711\n"},
     {"webhook secret", "NAME", 1, 1, secret_options, true, true, cli_webhook_secret,
      "show or rotate the secret of a webhook",
-     "Prints the secret with which a receiver verifies requests. It is in no export, backup or "
-     "log. You must be a member of the webhook's team or an administrator.\n\n"
+     "Prints the secret with which a receiver verifies requests. It is in no export or log, and "
+     "only in a backup with --secrets. You must be a member of the webhook's team or an "
+     "administrator.\n\n"
      "  writ webhook secret billing\n"
      "  writ webhook secret billing --rotate --keep 1h\n"},
     {"webhook test", "NAME", 1, 1, NULL, true, true, cli_webhook_test,

@@ -304,7 +304,7 @@ static const struct cli_command commands[] = {
     {"proposal show", "ID", 1, 1, proposal_show_options, true, true, cli_proposal_show,
      "show a proposal and its effect",
      "If you keep the contract in files, add the schema there too. Otherwise the next writ apply "
-     "reverts it.\n\n"
+     "stops at the guard reverts-schema.\n\n"
      "  writ proposal show 17\n"
      "  writ proposal show 17 --schema > schemas/order.avsc\n"},
     {"proposal accept", "ID", 1, 1, proposal_accept_options, true, true, cli_proposal_accept,

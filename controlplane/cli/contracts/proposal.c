@@ -57,7 +57,7 @@ static void tell_files(const cJSON *plan)
     {
         if (strcmp(answer_text(change, "kind"), "Topic") == 0)
             (void)printf("If you keep the contract in files, add the schema there too. Otherwise "
-                         "the next apply reverts it.\n"
+                         "the next apply stops at the guard reverts-schema.\n"
                          "writ get topic %s -o yaml prints the current contract.\n",
                          answer_text(change, "name"));
     }
