@@ -186,9 +186,23 @@ static int context_file(struct client_target *t, const char *path)
     return rc;
 }
 
-static int data_folder(struct client_target *t, const char *folder)
+/* The directory of writ dev has that of its node inside. */
+static const char *node_directory(const char *given, char inner[4096])
 {
-    char path[4096];
+    (void)snprintf(inner, 4096, "%s/node.json", given);
+    if (access(inner, F_OK) == 0)
+        return given;
+    (void)snprintf(inner, 4096, "%s/node/node.json", given);
+    if (access(inner, F_OK) != 0)
+        return given;
+    (void)snprintf(inner, 4096, "%s/node", given);
+    return inner;
+}
+
+static int data_folder(struct client_target *t, const char *given)
+{
+    char path[4096 + sizeof "/token"], inner[4096];
+    const char *folder = node_directory(given, inner);
     struct bytes status = {0};
     struct err err;
     if (client_status(folder, &status, &err) != 0) {
@@ -259,6 +273,22 @@ static int reject_other_server(const char *source, const char *name)
                     source, name);
 }
 
+static bool has_credential(const struct context *x)
+{
+    return x->data[0] != '\0' || x->file[CONTEXT_TOKEN][0] != '\0' ||
+           x->file[CONTEXT_CERTIFICATE][0] != '\0';
+}
+
+/* Nothing says that the variable belongs to that cluster. To ignore it instead could run the
+ * command with more permissions than were intended. */
+static int reject_other_token(const char *source, const char *name)
+{
+    return cli_fail(CLI_USAGE,
+                    "%s may belong to another cluster, and the context %s has its own credential; "
+                    "unset the variable, or give the token with --token-file",
+                    source, name);
+}
+
 /* Fills in what t lacks from the named or chosen context, or else from context.json. A context
  * gives nothing to a server that is not its own, and cannot stop a command that names one. */
 static int take_stored(const char *named, const struct context_given *g, struct client_target *t,
@@ -275,6 +305,9 @@ static int take_stored(const char *named, const struct context_given *g, struct 
     } else if (failed || context_store_read(named != NULL ? named : chosen, &x, &err) != 0) {
         if (named != NULL || g->server.value == NULL)
             rc = cli_fail(CLI_USAGE, "%s", err.msg);
+    } else if (named != NULL && g->server.value == NULL && g->token.value != NULL &&
+               has_credential(&x)) {
+        rc = reject_other_token(g->token.source, named);
     } else if (g->server.value == NULL || context_covers(x.server, g->server.value)) {
         bytes_printf(&source, "context %s", x.name);
         memcpy(from->context, x.name, sizeof from->context);

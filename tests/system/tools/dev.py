@@ -367,6 +367,8 @@ def test_refusals_and_kept_data():
         assert "missing" in refusal(root, "dev", "--port", "0", "-f", "missing")
         with Dev(root, "-f", "contracts", "--data", "data") as dev:
             assert dev.send("shop.orders", {"total": 1}) is None and dev.send("shop.orders", {}) == "payload.invalid"
+            listed = subprocess.run([BINARY, "get", "topics", "--data", "data"], cwd=root, capture_output=True, text=True, timeout=60, check=False)
+            assert "shop.orders" in listed.stdout, listed
             assert "another writ dev" in refusal(root, "dev", "--port", "0", "--data", "data")
         with Dev(root, "-f", "contracts", "--data", "data") as dev:
             assert dev.read("shop.orders") == [{"total": 1}] and "payload.invalid" not in dev.output()

@@ -103,6 +103,10 @@ static void test_options_and_variables_take_precedence(void **state)
     assert_int_equal(setenv("WRIT_TOKEN", "mine", 1), 0);
     help_expect("context use prod", 0, "", "WRIT_TOKEN takes precedence");
     expect_target("--ca x", "a<context prod mine<WRIT_TOKEN --ca");
+    help_expect("whoami --context dev", 2, "", "WRIT_TOKEN may belong to another cluster");
+    expect_target("--context dev --token-file t", "d<context dev prod-token<--token-file ");
+    help_expect("context add bare --server n:1", 0, "", "WRIT_TOKEN is not stored");
+    expect_target("--context bare", "n<context bare mine<WRIT_TOKEN ");
     assert_int_equal(setenv("WRIT_SERVER", "v:1", 1), 0);
     expect_target("", "v<WRIT_SERVER mine<WRIT_TOKEN ");
     expect_target("--server w:1 --token-file t", "w<--server prod-token<--token-file ");
