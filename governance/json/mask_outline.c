@@ -144,9 +144,42 @@ static bool has_tag_under_newer_keyword(struct schema_walk *w, const struct rule
     return false;
 }
 
+/* The subschemas under `if` and `not`. They declare nothing, but their tags count. */
+static struct terms tested_terms(struct schema_walk *w, const struct terms *all)
+{
+    struct terms tested = {0};
+    const struct terms *from = all;
+    for (size_t known = SIZE_MAX; w->has_tags && known != tested.n && w->f.steps >= 0;) {
+        known = tested.n;
+        for (size_t i = 0; i < from->n; i++, w->f.steps--) {
+            const struct rule *r = terms_rule(&w->f, from->item[i]);
+            for (uint32_t k = 0; k < r->ops_n; k++)
+                if (r->ops[k].kind == OP_IF || r->ops[k].kind == OP_NOT)
+                    terms_add(&w->f, &tested, r->ops[k].rule, false);
+        }
+        tested = expand_fully(w, &tested, TYPE_ANY);
+        from = &tested;
+    }
+    return tested;
+}
+
+/* Such a tag on the value itself. One for its items counts for the whole array. */
+static bool has_tested_tag(struct schema_walk *w, const struct terms *all)
+{
+    struct terms tested = tested_terms(w, all);
+    for (size_t i = 0; i < tested.n; i++) {
+        const struct rule *r = terms_rule(&w->f, tested.item[i]);
+        const struct json_doc *d = &w->f.documents[r->document];
+        if (r->array ? contains_tag(w->o, d, r->node) : outline_has_tag(w->o, d, r->node))
+            return true;
+    }
+    return false;
+}
+
 static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
 {
     struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
+    t->is_tagged |= has_tested_tag(w, &all);
     for (size_t i = 0; i < all.n; i++) {
         const struct rule *r = terms_rule(&w->f, all.item[i]);
         const struct json_doc *d = &w->f.documents[r->document];
@@ -309,8 +342,33 @@ static bool is_always_required(struct schema_walk *w, const struct outline *t, s
     return alternatives > 1 && requiring == alternatives;
 }
 
+/* A tag anywhere in what `if` or `not` says about a member counts for the whole member, unless the
+ * member is also declared with that subschema, whose tags then apply exactly. */
+static bool is_tagged_in_test(struct schema_walk *w, const struct terms *tested, struct slice name,
+                              const struct terms *declared)
+{
+    struct terms found = {0};
+    for (size_t i = 0; i < tested->n; i++)
+        (void)add_member_terms(w, tested->item[i], name, &found);
+    if (found.n == 0)
+        return false;
+    found = expand_fully(w, &found, TYPE_ANY);
+    struct terms own = expand_fully(w, declared, TYPE_ANY);
+    for (size_t i = 0; i < found.n && w->f.steps >= 0; i++) {
+        const struct rule *r = terms_rule(&w->f, found.item[i]);
+        const struct json_doc *d = &w->f.documents[r->document];
+        size_t at = 0;
+        while (at < own.n && terms_rule(&w->f, own.item[at]) != r)
+            at++;
+        w->f.steps -= (int64_t)at + (d->node[r->node].next - r->node) / 16;
+        if (at == own.n && contains_tag(w->o, d, r->node))
+            return true;
+    }
+    return false;
+}
+
 static void outline_member(struct schema_walk *w, struct outline *t, const struct terms *objects,
-                           struct slice name)
+                           const struct terms *tested, struct slice name)
 {
     struct terms terms = {0};
     struct slice *own = arena_alloc(w->o->arena, sizeof *own);
@@ -324,6 +382,7 @@ static void outline_member(struct schema_walk *w, struct outline *t, const struc
             terms_add(&w->f, &terms, o->unevaluated, false);
     }
     m.is_conditional = w->o->is_closed && m.is_required && !is_always_required(w, t, name);
+    m.is_tagged = is_tagged_in_test(w, tested, name, &terms);
     m.type = type_of_terms(w, terms);
     if (m.type)
         t->member[t->n++] = m;
@@ -339,7 +398,7 @@ static bool restricts_types(struct schema_walk *w, uint32_t rule)
 /* Any pattern may match a member that is not listed, so all of them describe `other`. */
 static void outline_object(struct schema_walk *w, struct outline *t, const struct terms *objects)
 {
-    struct terms others = {0};
+    struct terms others = {0}, tested = tested_terms(w, objects);
     struct map names = {0};
     size_t most = 0;
     bool has_patterns = false, describes_rest = false;
@@ -354,7 +413,7 @@ static void outline_object(struct schema_walk *w, struct outline *t, const struc
             continue;
         for (uint32_t k = 0; k < o->properties_n && w->f.steps >= 0; k++)
             if (!map_put(&names, o->properties[k].name, t))
-                outline_member(w, t, objects, o->properties[k].name);
+                outline_member(w, t, objects, &tested, o->properties[k].name);
         for (uint32_t k = 0; k < o->patterns_n; k++)
             terms_add(&w->f, &others, o->patterns[k].rule, false);
         terms_add(&w->f, &others, o->additional, objects->item[i] % 2 && o->patterns_n == 0);

@@ -63,6 +63,26 @@ static void test_other_spellings_of_the_keyword(void **state)
     case_close(&c);
 }
 
+static void test_tags_under_if_and_not(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_JSON,
+        {"{'properties':{'a':{},'b':{},'c':{'not':{'const':'','confluent:tags':['PII']}},'d':{},"
+         "'e':{},'p':{'$ref':'#/$defs/P'}},'$defs':{'P':{'properties':{'id':{},'name':{"
+         "'confluent:tags':['PII']}}}},'if':{'properties':{'a':{'confluent:tags':['PII']},"
+         "'d':{'const':1},'p':{'$ref':'#/$defs/P'}},'not':{'required':['z'],'properties':{'e':{"
+         "'properties':{'x':{'confluent:tags':['PII']}}}}}},'then':{'required':['d']},"
+         "'not':{'required':['z'],'properties':{'b':{'confluent:tags':['PII']}}}}"},
+        .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0,
+                  "{'a':'SECRET','b':'SECRET','c':'SECRET','d':1,'e':{'x':'SECRET'},"
+                  "'p':{'id':2,'name':'SECRET'}}",
+                  "{'d':1,'p':{'id':2}}");
+    case_close(&c);
+}
+
 static void test_members_in_another_case(void **state)
 {
     (void)state;
@@ -393,6 +413,7 @@ int main(void)
         cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_lists_of_tags_as_text),
         cmocka_unit_test(test_other_spellings_of_the_keyword),
+        cmocka_unit_test(test_tags_under_if_and_not),
         cmocka_unit_test(test_members_in_another_case),
         cmocka_unit_test(test_members_with_other_separators),
         cmocka_unit_test(test_only_letters_have_a_case),
