@@ -109,6 +109,9 @@ struct schema_mask_field {
     bool is_entry;                   /* it is the value of any key that the schema does not list */
     const struct mask_place *parent; /* NULL: it is the whole value */
     const struct mask_edge *edge;
+    /* The outermost container around the field that is also declared as a scalar, such as an
+     * address in one string. It is a prefix of `pointer`, and empty if there is none. */
+    struct slice scalar_pointer;
 };
 typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field *field);
 /* Visits each hidden field once, those of the newest version first, except undeclared members.

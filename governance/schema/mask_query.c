@@ -170,6 +170,7 @@ struct field_lister {
     bool only_impossible;
     struct map listed; /* pointers */
     struct bytes pointer;
+    size_t scalar_pointer_n; /* see schema_mask_field */
     const struct mask_place *path[MASK_PATH_DEPTH_MAX];
     int depth;
     int64_t steps;
@@ -191,9 +192,19 @@ bool mask_names_branches(const struct outline *t)
 
 static void list_edge(struct field_lister *l, const struct mask_edge *e, struct slice step);
 
+static bool is_also_scalar(const struct outline *t)
+{
+    for (uint32_t i = 0; t->kind == OUTLINE_UNION && i < t->n; i++)
+        if (t->member[i].type->kind == OUTLINE_SCALAR &&
+            !slice_eq_str(t->member[i].name[0], "null"))
+            return true;
+    return t->may_be_scalar;
+}
+
 static void list_place(struct field_lister *l, const struct mask_place *place)
 {
     const struct outline *t = place->type;
+    size_t outer_scalar_n = l->scalar_pointer_n;
     bool has_steps = t->kind != OUTLINE_UNION || mask_names_branches(t);
     for (int i = 0; i < l->depth; i++)
         if (l->path[i] == place)
@@ -201,11 +212,14 @@ static void list_place(struct field_lister *l, const struct mask_place *place)
     if (l->depth == MASK_PATH_DEPTH_MAX)
         return;
     l->path[l->depth++] = place;
+    if (outer_scalar_n == 0 && is_also_scalar(t))
+        l->scalar_pointer_n = l->pointer.n;
     for (uint32_t i = 0; i < place->n; i++)
         list_edge(l, &place->member[i], has_steps ? place->member[i].name : SLICE_NULL);
     list_edge(l, &place->other, SLICE_LIT("*"));
     if (has_described_items(t))
         list_edge(l, &place->item, SLICE_LIT("*"));
+    l->scalar_pointer_n = outer_scalar_n;
     l->depth--;
 }
 
@@ -239,7 +253,8 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
                 &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
                                             e->replacement, is_compared_on_path(l, e),
                                             l->depth > 0 && e == &l->path[l->depth - 1]->other,
-                                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
+                                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e,
+                                            slice_of(pointer.p, l->scalar_pointer_n)});
     l->pointer.n = before;
 }
 

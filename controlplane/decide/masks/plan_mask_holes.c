@@ -19,6 +19,7 @@ struct hole_search {
     const struct view_mask *mask;
     const struct view_proposal *proposal; /* that the change accepts, or NULL */
     const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
+    struct slice reported_object;  /* the last one that can also be a scalar */
     bool has_visible_update, is_closed;
     void (*on_hole)(void *arg, enum plan_code code, const char *text);
     void *arg;
@@ -104,6 +105,18 @@ static void find_in_update(struct hole_search *w, struct slice pointer)
     }
 }
 
+/* Fields are listed depth first, so those of one object follow each other. */
+static void find_scalar_alternative(struct hole_search *w, struct slice object)
+{
+    if (object.n == 0 || w->is_closed || slice_eq(object, w->reported_object))
+        return;
+    w->reported_object = arena_copy(&w->p->arena, object);
+    add_hole(w, WARNING_PERSONAL_VISIBLE,
+             "a part of %.*s is masked, but it can also be a string or another scalar, which is "
+             "not: add it to personal.fields",
+             SLICE_FMT(object));
+}
+
 static void find_in_field(void *arg, const struct schema_mask_field *f)
 {
     struct hole_search *w = arg;
@@ -114,6 +127,7 @@ static void find_in_field(void *arg, const struct schema_mask_field *f)
     find_copy(w, f->pointer, other);
     find_in_other_rows(w, f->pointer);
     find_in_update(w, f->pointer);
+    find_scalar_alternative(w, f->scalar_pointer);
     struct slice link = schema_mask_recursion(f);
     if (link.p)
         add_hole(w, WARNING_PERSONAL_VISIBLE,

@@ -102,7 +102,8 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     number = {"type": "number"}
     assert "/pair/*" in warnings("/pair/1", value=pair(number, TEXT))["personal.withholds"]
     assert not warnings("/pair/1", value=pair(number, number)) and not warnings("/pair/1", value=pair(number, TEXT, 0))
-    assert not warnings("/pair/1/email", value=pair(number, row))
+    assert not warnings("/pair/1/email", value=pair(row, row))
+    assert set(warnings("/pair/1/email", value=pair(number, row))) == {"personal.visible"}  # a mask does not tell items apart
 
     def either(first: Document, second: Document) -> Document:
         return {"format": "json", "schema": {"anyOf": [{"properties": {"to": to}, "required": ["to"]} for to in (first, second)]}}
@@ -165,6 +166,13 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     record = {"type": "record", "name": "B", "fields": [{"name": "email", "type": "string"}]}
     apply(n, None, topic("warn.map", "/rows/email", value=avro(record)))
     assert "mark /rows/*/email" in plan(n, topic("warn.map", "/rows/email", value=avro({"type": "map", "values": record})), accept=REVEAL)["personal.visible"]
+
+    either = row | {"type": ["object", "string"]}
+    for value in (schema(rows=either), schema(rows={"oneOf": [TEXT, row]}), avro(["null", "string", record])):
+        assert "a part of /rows is masked" in warnings("/rows/email", value=value)["personal.visible"], value
+        assert not warnings("/rows", value=value)
+    assert "a part of /a/* is masked" in warnings("/a/*/b/email", value=schema(a={"type": "array", "items": either | {"properties": {"b": row}}}))["personal.visible"]
+    assert not warnings("/rows/email", value=avro(["null", record])) and not warnings("/rows/email", value=schema(rows=row | {"type": ["object", "null"]}))
 
     linked = {"format": "avro", "schema": record | {"fields": [*record["fields"], {"name": "previous", "type": ["null", "B"]}]}}
     nested = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { string email = 1; repeated A previous = 2; }'}
