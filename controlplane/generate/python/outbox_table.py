@@ -103,6 +103,9 @@ class NewRow:
             self._hash = zlib.crc32(self._jti)
         elif once_id is not None:
             raise ValueError(f"once_id needs once.header or once.id: signature in the contract of {topic.name}")
+        elif topic.compacted and not topic.once_cloudevent:
+            raise ValueError(f"{topic.name} is compacted, so a record that the relay repeats could replace a newer one: "
+                             "add once: {header: event-id} to its contract, and generate the package again")
         self.headers.append((OUTBOX_ID_HEADER, self.id.encode()))
 
     @property

@@ -40,7 +40,9 @@ TOPICS: dict[str, dict[str, Any]] = {
     "orders": {"partitions": 2, "rules": [{"name": "unlucky", "expression": "value.total != 13", "message": "is unlucky"}]},
     "ids": {"partitions": 3, "once": {"header": "id", "replay": "partition"}},
     "signed": {"signing": {"required": True, "window": "1m", "headers": ["tenant"]}, "once": {"id": "signature"}},
-    "table": {"key": {"required": True}, "retention": {"cleanup": "compact"}, "headers": {"required": ["tenant"]}, "limits": {"record": "1KiB"}},
+    "table": {"key": {"required": True}, "retention": {"cleanup": "compact"}, "headers": {"required": ["tenant"]}, "limits": {"record": "1KiB"},
+              "once": {"header": "id"}},
+    "repeatable": {"retention": {"cleanup": "compact"}},
     "prefixed": {"value": {"format": "avro", "schema": AVRO, "framing": "confluent"}},
     "labelled": {"value": {"format": "json", "schema": ORDER, "framing": "header"}}}
 # The package and the driver
@@ -281,6 +283,8 @@ def test_tombstones_framings_and_the_rules_for_a_record(s: Service) -> None:
                                              ("key.required", "table", None, 1, tenant), ("record.too-large", "table", "a" * 2000, 1, tenant)):
         with pytest.raises(s.invalid, match=code):
             s.send(topic, key, total, headers=headers)
+    with pytest.raises(ValueError, match="could replace a newer one"):
+        s.send("repeatable", "a", 1)
     s.send("table", "a", 1, None, headers=tenant)
     s.send("prefixed", "a", 2)
     s.send("labelled", "a", 3)

@@ -16,7 +16,7 @@ from unittest import mock
 import pytest
 
 KEYS, STEPS, SEEDS = 4, 700, 25
-TOPIC = types.SimpleNamespace(name="t", once_header="", once_signature=False)
+TOPIC = types.SimpleNamespace(name="t", once_header="", once_signature=False, compacted=False)
 
 
 @pytest.fixture(scope="module")
