@@ -14,7 +14,7 @@ from support.events_node import EventsNode
 from support.team_member import MemberNode
 from support.teams import accept, admins, grant, policy, set_up, team, topic
 from support.users import user
-from tools.dev import Dev
+from support.writ_dev import Dev
 
 from node import main, wait
 

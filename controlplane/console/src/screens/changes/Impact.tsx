@@ -7,7 +7,7 @@ import { stringifyJson, type JsonObject } from "../../lib/json";
 import { capitalized, withoutGuardAdvice } from "../../lib/phrases";
 import { fieldOfViolation } from "../../lib/policy";
 import { topicPath } from "../../lib/urls";
-import { Checkbox, Icon, LongCode, Notice, Text, type Tone } from "../../ui";
+import { Checkbox, Icon, Leads, LongCode, Notice, Text, type Tone } from "../../ui";
 import { useServiceFlows } from "../map/useFlows";
 import { Omitted } from "../shared/Omitted";
 import { operate } from "../shared/operation";
@@ -164,6 +164,7 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
           )}
           <Text>{sentence(withoutGuardAdvice(detail))}</Text>
         </p>
+        <Leads message={detail} />
         {incompatibility && <Evidence of={incompatibility} />}
       </Fragment>
     ));

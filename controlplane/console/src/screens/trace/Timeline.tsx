@@ -169,7 +169,7 @@ function RecordStep({ item, span }: { item: TraceItem; span: Span }) {
     const title = (
       <>
         <span className="muted">
-          <Text>{line.service || topic}</Text>
+          <Text>{`${line.level} · ${line.service || topic}`}</Text>
         </span>
         <Text>{line.message.slice(0, 500)}</Text>
       </>
