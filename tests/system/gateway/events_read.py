@@ -240,7 +240,7 @@ def test_changes(n: EventsNode) -> None:
     assert progress.name == "progress" and values(n, "c", cursor=progress.id) == []
     writ(n, "topic", "cut", "c", "--partition", "0", "--before", "2", "--accept", "loses-records")
     wait(lambda: values(n, "c") == ["2"])
-    gap = {"topic": "c", "reason": "retention", "partition": 0, "from": 0, "to": 2}
+    gap = {"topic": "c", "reason": "retention", "partition": 0, "from": 0, "to": 2, "cut": True}
     stream = Stream(n, "c", cursor=first.id)
     event = stream.next()
     assert (event.name, event.data, stream.value()) == ("gap", gap, "2") and page(n, "c", cursor=first.id)["gaps"] == [gap]

@@ -151,7 +151,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
                      strstr(r->path, "/v1/activity") || strstr(r->path, "/v1/operations") ||
                      !strcmp(r->path, "/v1/erasures") || !strcmp(r->path, "/v1/findings") ||
                      !strcmp(r->path, "/v1/usage") || !strcmp(r->path, "/v1/overdue") ||
-                     !strcmp(r->operation, "getLinkApplications");
+                     !strcmp(r->operation, "getLinkApplications") ||
+                     !strcmp(r->operation, "countRecords");
     struct api_outcome out;
     api_call(api, view, &call, &out);
     const char *operation = out.next == API_QUESTION ? out.question->operation : NULL;
