@@ -1,5 +1,6 @@
 /* Changes that wait for approval. Approving one replays the original request on behalf of the
  * requester, with the approver's name attached. */
+#include "api/bodies.h"
 #include "api/handlers.h"
 #include "api/problem.h"
 #include "api/visible.h"
@@ -209,21 +210,18 @@ static const char *outcome_text(struct api_ctx *x, const struct ended_change *e)
 
 static void put_ended_change(struct api_ctx *x, struct json_writer *w, const struct ended_change *e)
 {
-    json_begin_object(w);
-    json_member_int(w, "id", e->was.id);
-    json_member_string(w, "principal", e->was.principal);
-    json_member_string(w, "summary", e->was.summary);
-    json_member_cstr(w, "outcome", outcome_text(x, e));
-    json_member_bool(w, "applied", was_applied(e));
-    json_member_string(w, "decision", e->outcome);
-    json_member_time(w, "ended_at", e->ended_ms);
-    if (e->reason.n > 0)
-        json_member_string(w, "reason", e->reason);
-    json_end_object(w);
+    const struct body_ended_change body = {.id = e->was.id,
+                                           .principal = e->was.principal,
+                                           .summary = e->was.summary,
+                                           .outcome = outcome_text(x, e),
+                                           .applied = was_applied(e),
+                                           .decision = e->outcome,
+                                           .ended_at = TIME_TEXT(e->ended_ms),
+                                           .reason = e->reason};
+    body_write_value(w, BODY_VALUE(ended_change, &body));
 }
 
-/* The caller's own requests are counted separately, so that those of others cannot displace them.
- */
+/* The caller's own requests have a limit of their own, so that others cannot displace them. */
 static void put_ended(struct api_ctx *x, struct json_writer *w)
 {
     const struct ended_change *e;
