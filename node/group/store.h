@@ -16,10 +16,10 @@ struct offset_row;
 struct committed {
     int64_t offset;
     int32_t leader_epoch;
+    bool is_reset; /* as in group_commit; not stored */
     int64_t time_ms;
     struct slice metadata; /* owned */
     int64_t expires_ms;    /* client's request (record version 1); -1: use the setting */
-    bool is_reset;         /* as in group_commit; not stored */
 };
 
 /* What a record does when it is committed. */
