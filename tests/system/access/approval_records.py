@@ -81,7 +81,7 @@ def test_two_teams_approve_their_parts(n: MemberNode) -> None:
                            "--server", n.me["admin"]],
                           env=dict(os.environ, WRIT_TOKEN=user("aud")), stdout=subprocess.PIPE, text=True) as follower:
         try:
-            assert re.search(r" bob +change.approve ", next(line for line in follower.stdout or () if "change.approve" in line))
+            assert re.search(r" bob +change.approve ", next(line for line in follower.stdout or () if "change.approve" in line and " done " in line))
         finally:
             follower.terminate()
     assert sorted(entries[0]["detail"]["approvers"]) == ["bob", "sam"]

@@ -70,8 +70,9 @@ def test_delivers_in_each_form(n: EventsNode, r: Receiver) -> None:
     assert len({d.headers["webhook-id"] for d in r.of("new")}) == 40
 
 
-def secret_reads(n: EventsNode) -> list[tuple[str, str]]:
-    return [(e["principal"], e["target"]) for e in json.loads(writ(n, "audit", "--action", "webhook.read-secret", "-o", "json"))["items"]]
+def secret_reads(n: EventsNode, result: str = "done") -> list[tuple[str, str]]:
+    entries = json.loads(writ(n, "audit", "--action", "webhook.read-secret", "-o", "json"))["items"]
+    return [(e["principal"], e["target"]) for e in entries if e["result"] == result]
 
 
 def test_audits_reads_of_its_secret(n: EventsNode, r: Receiver) -> None:
@@ -434,7 +435,7 @@ def test_reads_as_its_team(n: EventsNode, r: Receiver) -> None:
     assert [as_user("bob", "POST", "mail/" + what) for what in ("secret", "test", "resume")] == [403] * 3
     assert [as_user("bob", "GET", "mail/status"), as_user("ann", "GET", "kept/status"), as_user("ann", "GET", "kept")] == [200, 404, 404]
     wait(lambda: ("ann", "Webhook/mail") in secret_reads(n))
-    assert ("bob", "Webhook/mail") not in secret_reads(n)
+    assert ("bob", "Webhook/mail") not in secret_reads(n) and ("bob", "Webhook/mail") in secret_reads(n, "refused")
     produce(n, "shop.e", [0])
     wait(lambda: r.numbers("mail") == {0})
     writ(n, "delete", "grant", "mail")
