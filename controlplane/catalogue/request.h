@@ -106,6 +106,9 @@ bool request_is_about_site(const struct request *r);    /* its payload is `site`
 bool request_is_about_erasure(const struct request *r); /* likewise */
 /* Does it only record what has happened, or is it a part of logging in, reading or writing? */
 bool request_is_bookkeeping(const struct request *r);
+/* The audit log's name for what a request with the payload `audit` reports. */
+const char *request_audited_action(enum request_kind kind, const struct view_config *value,
+                                   size_t n);
 /* Whether it only records the result of a run of writ backup. */
 bool request_reports_backup(const struct request *r);
 /* Computes the canonical texts and digests of the documents, and compresses them. The API worker

@@ -1,6 +1,5 @@
 /* Consumer groups are owned by their coordinators. The catalogue is only notified of deletions,
  * so that every node's audit log records who deleted them. */
-#include "catalogue/audited_action.h"
 #include "decide/decisions.h"
 #include "decide/plan.h"
 #include "policy/name_list.h"
@@ -29,7 +28,7 @@ void decide_groups_deleted(struct plan *p)
 void decide_audited(struct plan *p)
 {
     const struct request *r = p->r;
-    const char *action = audited_action(r->kind, r->audit.value, r->audit.values_n);
+    const char *action = request_audited_action(r->kind, r->audit.value, r->audit.values_n);
     struct json_writer w;
     struct row now;
     plan_set_action(p, action);

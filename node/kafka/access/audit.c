@@ -5,7 +5,6 @@
 #include "access/rules.h"
 #include "base/log.h"
 #include "broker/catalogue_wait.h"
-#include "catalogue/audited_action.h"
 #include "kafka/access/access.h"
 
 enum { NAME_MAX_BYTES = 255, MESSAGE_MAX_BYTES = 400 };
@@ -111,7 +110,7 @@ static void done_told(struct broker *b, struct request_row *row, uint32_t kind,
     (void)row;
     if (!r || r->code)
         log_event(LOG_WARN, "broker", "an action is missing from the audit log",
-                  LOG_T("action", audited_action(kind, NULL, 0)),
+                  LOG_T("action", request_audited_action(kind, NULL, 0)),
                   LOG_T("why", r ? r->message : "too many changes are in progress"));
 }
 
@@ -121,7 +120,7 @@ void audit_done(struct broker *b, const struct request_row *row, enum request_ki
 {
     const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     if (c && is_anonymous(c))
-        anonymous_done(b, row, c, audited_action(kind, value, n), target_kind, name);
+        anonymous_done(b, row, c, request_audited_action(kind, value, n), target_kind, name);
     if (!c || is_anonymous(c))
         return;
     struct request *r = request_new(kind);
@@ -133,7 +132,7 @@ void audit_done(struct broker *b, const struct request_row *row, enum request_ki
     r->name = slice_str(arena_printf(&r->arena, "%s/%.*s", target_kind, SLICE_FMT(name)));
     r->audit.value = copy;
     r->audit.values_n = n;
-    identify(b, c, r, audited_action(kind, value, n));
+    identify(b, c, r, request_audited_action(kind, value, n));
     if (!catalogue_tell(b, r, c, kind, done_told))
         done_told(b, NULL, kind, NULL);
 }
