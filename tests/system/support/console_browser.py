@@ -14,10 +14,13 @@ import base64
 import contextlib
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
 import tarfile
+import tempfile
+import types
 
 from node import BINARY, ROOT, wait
 from support.events_node import EventsCluster
@@ -49,6 +52,7 @@ if pathlib.Path(sys.prefix) != WORK / "venv":
 from playwright.sync_api import expect, sync_playwright
 
 expect.set_options(timeout=TIMEOUT_MS)
+DOWNLOADS = tempfile.TemporaryDirectory(prefix="writ-downloads-")
 
 
 class Shop(EventsCluster):
@@ -84,6 +88,22 @@ class Shop(EventsCluster):
     def __exit__(self, kind, value, trace):
         self.close_shop()
         super().__exit__(kind, value, trace)
+
+
+@contextlib.contextmanager
+def saved_download(page):
+    """Playwright gets no event when Firefox saves a blob, so this waits for the file."""
+    directory = pathlib.Path(DOWNLOADS.name)
+    before, started = set(directory.iterdir()), types.SimpleNamespace()
+    yield started
+
+    def is_saved():
+        page.evaluate("0")  # lets Playwright handle the page's events
+        new = set(directory.iterdir()) - before
+        return len(new) == 1 and all(file.suffix != ".part" and file.stat().st_size for file in new)
+    wait(is_saved, TIMEOUT_MS // 1000)
+    [file] = set(directory.iterdir()) - before
+    started.value = types.SimpleNamespace(suggested_filename=file.name, path=lambda: file, save_as=lambda to: shutil.copy(file, to))
 
 
 class Page:
@@ -131,6 +151,9 @@ class Page:
     def shows(self, text):
         expect(self.page.locator("body")).to_contain_text(text)
 
+    def expect_download(self):
+        return saved_download(self.page) if BROWSER == "firefox" else self.page.expect_download()
+
     def clipboard(self):
         return self.page.evaluate("navigator.clipboard.readText()")
 
@@ -160,8 +183,9 @@ class Page:
 
 def launch(playwright):
     if BROWSER == "firefox":
-        return playwright.firefox.launch(channel="moz-firefox", executable_path="/usr/bin/firefox-esr", timeout=300_000, firefox_user_prefs={
-            "dom.events.testing.asyncClipboard": True, "ui.prefersReducedMotion": 1})
+        return playwright.firefox.launch(channel="moz-firefox", executable_path="/usr/bin/firefox-esr", timeout=300_000,
+                                         downloads_path=DOWNLOADS.name,
+                                         firefox_user_prefs={"dom.events.testing.asyncClipboard": True, "ui.prefersReducedMotion": 1})
     return playwright.chromium.launch(executable_path="/usr/bin/chromium", args=["--disable-gpu"], timeout=300_000)
 
 
