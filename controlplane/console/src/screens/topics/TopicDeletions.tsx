@@ -12,19 +12,24 @@ import type { Plan } from "../changes/plan";
 import { PlanDialog, type Planned } from "../changes/PlanDialog";
 import { ActionButton } from "../shared/ActionButton";
 
+/** Undefined unless the leaders have counted all partitions. */
+async function holdingText(name: string, signal: AbortSignal): Promise<string | undefined> {
+  const count = await get<RecordCount>(topicPath(name, "/count"), { signal }).catch(() => undefined);
+  if (count?.accuracy !== "exact" && count?.accuracy !== "at-most") return undefined;
+  return `${name} holds ${amountText({ value: count.records, accuracy: count.accuracy }, "record")} now`;
+}
+
 /**
- * A guard states an upper limit, because the controller knows only offsets. This replaces it with the leaders' count,
- * unless they could not count all partitions. `topicOf` returns the topic that a guard is about.
+ * The guards state upper limits, because the controller knows only offsets. If each of `topics` has a guard and can be
+ * counted, the leaders' counts replace them.
  */
-async function withCounts(plan: Plan, topicOf: (detail: string) => string | undefined, signal: AbortSignal) {
-  const counted = plan.violations.map(async (violation) => {
-    const name = violation.code === "loses-records" && topicOf(violation.detail);
-    const count = name && (await get<RecordCount>(topicPath(name, "/count"), { signal }).catch(() => undefined));
-    if (!count || (count.accuracy !== "exact" && count.accuracy !== "at-most")) return violation;
-    const records = amountText({ value: count.records, accuracy: count.accuracy }, "record");
-    return { ...violation, detail: `${count.name} holds ${records} now` };
-  });
-  return { ...plan, violations: await Promise.all(counted) };
+async function withCounts(plan: Plan, topics: readonly string[], signal: AbortSignal): Promise<Plan> {
+  const guards = plan.violations.filter(({ code }) => code === "loses-records");
+  if (guards.length !== topics.length) return plan;
+  const texts = await Promise.all(topics.map((name) => holdingText(name, signal)));
+  if (texts.includes(undefined)) return plan;
+  const violations = plan.violations.map((one) => ({ ...one, detail: texts[guards.indexOf(one)] ?? one.detail }));
+  return { ...plan, violations };
 }
 
 /** The end offsets are fixed by the plan, so that later records stay, also after an approval. */
@@ -41,7 +46,7 @@ async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
   const plan = await post<Plan>(topicPath(name, `/cut-plan?starts=${starts}`), {}, { signal });
   if (!plan.violations.length) return { plan }; // every loss of records has a guard
   return {
-    plan: await withCounts(plan, () => name, signal),
+    plan: await withCounts(plan, [name], signal),
     apply: (accepted, headers) =>
       post(withQuery(topicPath(name, `/cut?starts=${starts}`), { accept: accepted.join(",") }), {}, { headers }),
   };
@@ -50,9 +55,9 @@ async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
 async function planDeletion(name: string, signal: AbortSignal): Promise<Planned> {
   const { version } = await get<Topic>(topicPath(name), { signal });
   const plan = await post<Plan>(topicPath(name, "/delete-plan"), {}, { signal });
-  const topicOf = (detail: string) => plan.changes.find((change) => detail.startsWith(`${change.name} `))?.name;
+  const losing = plan.impact.flatMap(({ code, name: topic }) => (code === "records-lost" && topic ? [topic] : []));
   return {
-    plan: await withCounts(plan, topicOf, signal),
+    plan: await withCounts(plan, losing, signal),
     apply: (accepted, headers) =>
       request("DELETE", withQuery(topicPath(name), { accept: accepted.join(",") }), {
         headers: { ...headers, "If-Match": `"${version}"` },
