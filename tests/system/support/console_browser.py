@@ -32,6 +32,11 @@ TOOLS = pathlib.Path(os.environ.get("WRIT_BROWSER_TOOLS") or pathlib.Path(BINARY
 WORK = TOOLS / "firefox" if BROWSER == "firefox" else TOOLS
 AXE = "axe-core-4.14.1.tgz"
 TIMEOUT_MS = 90_000
+FIREFOX_PREFERENCES = {
+    "dom.events.testing.asyncClipboard": True, "ui.prefersReducedMotion": 1,
+    # A download must not take the focus from the page.
+    "browser.download.alwaysOpenPanel": False, "browser.download.panel.shown": True, "browser.download.viewableInternally.enabledTypes": "",
+}
 # In Firefox, fill() assigns a field's value and sends an event. React notes assignments, and so would see no change.
 # This sets the value again behind React's back, as typing does.
 FILL_AS_TYPED = """addEventListener("input", ({isTrusted, target}) => {
@@ -184,8 +189,7 @@ class Page:
 def launch(playwright):
     if BROWSER == "firefox":
         return playwright.firefox.launch(channel="moz-firefox", executable_path="/usr/bin/firefox-esr", timeout=300_000,
-                                         downloads_path=DOWNLOADS.name,
-                                         firefox_user_prefs={"dom.events.testing.asyncClipboard": True, "ui.prefersReducedMotion": 1})
+                                         downloads_path=DOWNLOADS.name, firefox_user_prefs=FIREFOX_PREFERENCES)
     return playwright.chromium.launch(executable_path="/usr/bin/chromium", args=["--disable-gpu"], timeout=300_000)
 
 
