@@ -26,3 +26,7 @@ export function positionIn(detail: string): { line: number; column: number } | u
 export function capitalized(message: string): string {
   return message.replace(/^[a-z]+ (?!of the team )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 }
+
+export function sentence(message: string): string {
+  return capitalized(message).replace(/\.?$/, ".");
+}

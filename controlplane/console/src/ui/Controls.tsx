@@ -21,8 +21,8 @@ function buttonClass({ kind, small }: Appearance, children: ReactNode): string {
 }
 
 /**
- * A button without children needs an aria-label. One that has `busy` starts a request, and ignores the second click
- * of a double click, because the request may have ended by then.
+ * A button without children needs an aria-label. One of kind danger, or that has `busy`, ignores the second click
+ * of a double click: its request may have ended by then, or the first click may have made it appear.
  */
 export function Button(props: Appearance & { busy?: boolean } & ButtonHTMLAttributes<HTMLButtonElement>) {
   const { kind, icon, small, busy, disabled, onClick, children, ...rest } = props;
@@ -32,7 +32,9 @@ export function Button(props: Appearance & { busy?: boolean } & ButtonHTMLAttrib
       className={buttonClass({ kind, small }, children)}
       disabled={disabled || busy}
       title={rest["aria-label"]}
-      onClick={(event) => (busy !== undefined && event.detail > 1 ? event.preventDefault() : onClick?.(event))}
+      onClick={(event) =>
+        (busy !== undefined || kind === "danger") && event.detail > 1 ? event.preventDefault() : onClick?.(event)
+      }
       {...rest}
     >
       {busy ? <span className="spinner" /> : icon && <Icon name={icon} />}

@@ -18,6 +18,8 @@ interface DialogProps {
   /** The buttons. Enter in a one-line field presses the last of kind primary or danger. */
   footer?: ReactNode;
   wide?: boolean;
+  /** The fields feed a preview, for which users press Enter too. So Enter presses no button. */
+  previews?: boolean;
   /** Whether closing would lose input. By default, it would while a field that the user has typed in has text. */
   unsaved?: boolean;
   children: ReactNode;
@@ -59,7 +61,7 @@ export function Cancel({ children = "Cancel" }: { children?: string }) {
  * A modal dialog that is open while it is rendered. The browser confines the focus to it and restores it afterwards.
  * Escape and the button in its corner ask first if input would be lost, or if a button of the footer is busy.
  */
-export function Dialog({ title, onClose, footer, wide, unsaved, children }: DialogProps) {
+export function Dialog({ title, onClose, footer, wide, previews, unsaved, children }: DialogProps) {
   const ref = useRef<HTMLDialogElement>(null);
   const buttons = useRef<HTMLDivElement>(null);
   const [typedIn] = useState(() => new Set<HTMLInputElement | HTMLTextAreaElement>());
@@ -102,7 +104,7 @@ export function Dialog({ title, onClose, footer, wide, unsaved, children }: Dial
     const { key, repeat, target, nativeEvent } = event;
     if (key !== "Enter" || nativeEvent.isComposing || !isLine(target) || target.closest("dialog") !== ref.current)
       return;
-    if (repeat || asked || target.list) return; // in a field with suggestions, Enter chooses one
+    if (previews || repeat || asked || target.list) return; // in a field with suggestions, Enter chooses one
     event.preventDefault();
     [...(buttons.current?.querySelectorAll<HTMLElement>(".primary, .danger") ?? [])].pop()?.click();
   };

@@ -1,7 +1,7 @@
 // What became of an action, as far as the node's response tells.
 import type { ReactNode } from "react";
 import { hasUnknownOutcome, type ApiError } from "../app/api";
-import { capitalized } from "../lib/phrases";
+import { sentence } from "../lib/phrases";
 import { Button } from "./Controls";
 import { ErrorNotice, Notice } from "./States";
 import { Text } from "./Text";
@@ -29,7 +29,7 @@ export function Outcome<T>({ action, unknown = "It may have taken effect.", retr
   );
   return (
     <Notice tone="warning" title={`The outcome is unknown. ${unknown}`} action={again}>
-      <Text multiline>{capitalized(error.message).replace(/\.?$/, ".")}</Text>{" "}
+      <Text multiline>{sentence(error.message)}</Text>{" "}
       {retry ? "It is safe to try again." : "Check before you repeat it."} <Text mono>{error.code}</Text>
     </Notice>
   );

@@ -42,24 +42,27 @@ export function DecisionButtons({
   reasonHint?: string;
 }) {
   const [reason, setReason] = useState("");
+  const [chosen, setChosen] = useState<"accept" | "refuse">();
   const { error, busy, run } = decision;
+  const button = (verb: "accept" | "refuse") => ({
+    need: need(verb),
+    disabled: busy || (verb === "accept" && !mayAccept),
+    busy: busy && chosen === verb,
+    onClick: () => {
+      setChosen(verb);
+      void run(verb, verb === "accept" ? body : {}, reason);
+    },
+  });
   if (isWaiting(error)) return <Submitted response={error} />;
   return (
     <>
       <Outcome action={decision} unknown="Your decision may have been recorded." />
       <Input label="Reason" hint={reasonHint} maxLength={200} value={reason} onChange={setReason} />
       <div className="row">
-        <ActionButton
-          need={need("accept")}
-          kind="primary"
-          icon="check"
-          disabled={!mayAccept}
-          busy={busy}
-          onClick={() => void run("accept", body, reason)}
-        >
+        <ActionButton kind="primary" icon="check" {...button("accept")}>
           Accept
         </ActionButton>
-        <ActionButton need={need("refuse")} icon="close" disabled={busy} onClick={() => void run("refuse", {}, reason)}>
+        <ActionButton icon="close" {...button("refuse")}>
           Refuse
         </ActionButton>
       </div>

@@ -133,7 +133,14 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
     </>
   );
   return (
-    <Dialog wide title={`Reset the offsets of ${group.name}`} onClose={onClose} footer={footer} unsaved={false}>
+    <Dialog
+      wide
+      previews
+      title={`Reset the offsets of ${group.name}`}
+      onClose={onClose}
+      footer={footer}
+      unsaved={false}
+    >
       {members > 0 && (
         <Notice tone="warning" title={`The group has ${plural(members, "member")}.`}>
           Stop its consumers first. You can preview the reset meanwhile.

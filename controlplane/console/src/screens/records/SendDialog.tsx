@@ -5,7 +5,7 @@ import { useAction, useDebounced, useLoad } from "../../app/hooks";
 import { useSession } from "../../app/session";
 import { digest } from "../../lib/digest";
 import { stringifyJson, type Num } from "../../lib/json";
-import { capitalized } from "../../lib/phrases";
+import { sentence } from "../../lib/phrases";
 import { topicPath } from "../../lib/urls";
 import { Button, Cancel, Command, Dialog, ErrorNotice, Leads, Loading, Notice, Text } from "../../ui";
 import { useCheck } from "../shared/ActionButton";
@@ -162,7 +162,7 @@ export function SendDialog({ topic, initial, onSent, onClose }: SendDialogProps)
   );
   const unsaved = !result && !doubt && JSON.stringify(draft) !== JSON.stringify(initial);
   return (
-    <Dialog wide title={`Send a record to ${topic.name}`} onClose={close} footer={footer} unsaved={unsaved}>
+    <Dialog wide previews title={`Send a record to ${topic.name}`} onClose={close} footer={footer} unsaved={unsaved}>
       {restored && !result && !doubt && <Notice title="Your unsent record was restored." />}
       <div className="columns">
         <fieldset className="plain-fieldset" disabled={sending.busy}>
@@ -174,7 +174,7 @@ export function SendDialog({ topic, initial, onSent, onClose }: SendDialogProps)
           </span>
           {doubt && (
             <Notice tone="warning" title="Your record was not confirmed, so it may be stored.">
-              {isLost && <Text>{capitalized(sending.error?.message ?? "").replace(/\.?$/, ". ")}</Text>}
+              {isLost && <Text>{`${sentence(sending.error?.message ?? "")} `}</Text>}
               {doubt}
             </Notice>
           )}

@@ -189,6 +189,7 @@ export function RedriveDialog({ initial = PLAIN_REDRIVE, onChanged, onClose, chi
   return (
     <Dialog
       wide
+      previews
       title={group === undefined ? `Repair the quarantine of ${topic}` : `Repair the dead letters of ${group}`}
       unsaved={!ended && Boolean(repair.condition || repair.assignments || repair.value !== undefined)}
       onClose={onClose}
