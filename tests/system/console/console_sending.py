@@ -70,6 +70,9 @@ def send_once(page, name):
     open_form(page, name)
     page.field("Value").fill('{"n": 1}')
     page.shows("The record would be accepted.")
+    page.field("Key").press("Enter")
+    expect(page.button("Send")).to_be_enabled()
+    assert stored(page, name) == []
     page.button("Send").dblclick()
     page.shows("at offset 0.")
     expect(page.button("Send")).to_be_disabled()
@@ -152,8 +155,9 @@ def test_a_first_topic_without_access_control():
 def test_a_member_with_access_control():
     with MemberNode() as n:
         value = {"format": "json", "schema": SCHEMA}
-        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing", "bob"), policy("shop.", owner="shop"),
-               policy("billing.", owner="billing"), topic("shop.ledger", "shop", value=value, access="listed"),
+        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing", "bob"),
+               policy("shop.", owner="shop", retention={"max": "30d"}), policy("billing.", owner="billing"),
+               topic("shop.ledger", "shop", value=value, access="listed"),
                topic("billing.bills", "billing", value=value), grant("reads", "sam", operations=["read"], topics=["billing.bills"]))
         with browser(n, user("sam")) as page:
             fill_topic(page, "billing.mine")
@@ -162,6 +166,12 @@ def test_a_member_with_access_control():
             page.shows("owner: billing")
             page.check("leads")
             fill_topic(page, "shop.orders")
+            page.field("Retention").fill("90d")
+            page.button("Plan").click()
+            page.get_by_text("Policy shop", exact=True).click()  # the violation does not name it
+            page.shows("max: 30d")
+            page.keyboard.press("Escape")
+            page.field("Retention").fill("7d")
             create(page, "shop.orders")
             open_form(page, "shop.orders")
             page.button("Send").click()

@@ -2,6 +2,7 @@
 // lets a form ask for the right things.
 import { isObject, type Json, type JsonObject } from "./json";
 
+export const POLICIES_PATH = "/v1/policies?limit=1000";
 export const REQUIRED = "A Policy requires it.";
 
 export function valueAt(value: Json | undefined, path: readonly string[]): Json | undefined {
@@ -20,6 +21,10 @@ export class Terms {
     this.policies = policies
       .filter((policy) => name.startsWith(prefixOf(policy)))
       .sort((a, b) => prefixOf(b).length - prefixOf(a).length);
+  }
+
+  names(): string[] {
+    return this.policies.map(({ name }) => String(name));
   }
 
   private setting(path: string[]): Json | undefined {

@@ -1,11 +1,12 @@
 // What a change means for running applications and stored records.
 import { Fragment } from "react";
-import { useLoad } from "../../app/hooks";
+import type { Page } from "../../app/api";
+import { useApi, useLoad } from "../../app/hooks";
 import { observedUsers } from "../../lib/deprecation";
 import { localTime } from "../../lib/format";
 import { stringifyJson, type JsonObject } from "../../lib/json";
-import { capitalized, withoutGuardAdvice } from "../../lib/phrases";
-import { fieldOfViolation } from "../../lib/policy";
+import { sentence, withoutGuardAdvice } from "../../lib/phrases";
+import { fieldOfViolation, POLICIES_PATH, Terms } from "../../lib/policy";
 import { topicPath } from "../../lib/urls";
 import { Checkbox, Icon, Leads, LongCode, Notice, Text, type Tone } from "../../ui";
 import { useServiceFlows } from "../map/useFlows";
@@ -13,10 +14,6 @@ import { Omitted } from "../shared/Omitted";
 import { operate } from "../shared/operation";
 import { textAt } from "../shared/types";
 import { guardsOf, isGuard, type Finding, type Incompatibility, type Plan } from "./plan";
-
-function sentence(text: string): string {
-  return `${capitalized(text)}.`;
-}
 
 function Item({ tone, text, code }: { tone: Tone; text: string; code?: string }) {
   return (
@@ -144,6 +141,16 @@ function Evidence({ of }: { of: Incompatibility }) {
   );
 }
 
+/** A violation of a Policy's limit does not name the Policy, so this adds those that apply to the planned topics. */
+function ViolationLeads({ plan, findings }: { plan: Plan; findings: readonly Finding[] }) {
+  const breaksPolicy = findings.some(({ code }) => code.startsWith("policy."));
+  const { data } = useApi<Page<{ document: JsonObject }>>(breaksPolicy ? POLICIES_PATH : null);
+  const policies = data?.items.map(({ document }) => document) ?? [];
+  const names = plan.changes.flatMap(({ kind, name }) => (kind === "Topic" ? new Terms(policies, name).names() : []));
+  const texts = [...findings.map(({ detail }) => detail), ...names.map((name) => `Policy ${name}`)];
+  return <Leads message={texts.join(". ")} />;
+}
+
 interface ViolationsProps {
   plan: Plan;
   accepted: readonly string[];
@@ -153,6 +160,7 @@ interface ViolationsProps {
 /** The rules that the change violates. Guards can be accepted. */
 export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
   const errors = plan.violations.filter((violation) => !isGuard(violation));
+  const ofGuard = (guard: string) => plan.violations.filter(({ code }) => code === guard);
   const lines = (findings: Finding[], namesFields = false) =>
     findings.map(({ detail, pointer, incompatibility }, i) => (
       <Fragment key={i}>
@@ -164,7 +172,6 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
           )}
           <Text>{sentence(withoutGuardAdvice(detail))}</Text>
         </p>
-        <Leads message={detail} />
         {incompatibility && <Evidence of={incompatibility} />}
       </Fragment>
     ));
@@ -173,12 +180,14 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
       {errors.length > 0 && (
         <Notice tone="bad" title="This change is not allowed.">
           {lines(errors, true)}
+          <ViolationLeads plan={plan} findings={errors} />
         </Notice>
       )}
       <Omitted omitted={plan.omitted} />
       {guardsOf(plan).map((guard) => (
         <Notice key={guard} tone="warning">
-          {lines(plan.violations.filter((violation) => violation.code === guard))}
+          {lines(ofGuard(guard))}
+          <ViolationLeads plan={plan} findings={ofGuard(guard)} />
           {guard === "breaks-reader" && (
             <p>
               Unless you are an administrator or a member of the reader's team, the change then waits for that team.

@@ -7,7 +7,7 @@ import { navigate } from "../../app/router";
 import { useSession } from "../../app/session";
 import { FORMAT_NAMES } from "../../lib/contract";
 import type { JsonObject } from "../../lib/json";
-import { allowedOf, Terms } from "../../lib/policy";
+import { allowedOf, POLICIES_PATH, Terms } from "../../lib/policy";
 import { urls } from "../../lib/urls";
 import { toYaml } from "../../lib/yaml";
 import { Button, Cancel, Checkbox, CopyButton, Dialog, Input, Select, Text } from "../../ui";
@@ -52,7 +52,7 @@ function useWriters(contract: JsonObject) {
 
 export function CreateTopic({ team, teams, onClose }: { team: string; teams: string[]; onClose: () => void }) {
   const nodes = useApi<Page<unknown>>("/v1/nodes");
-  const policies = useApi<Page<{ document: JsonObject }>>("/v1/policies?limit=1000");
+  const policies = useApi<Page<{ document: JsonObject }>>(POLICIES_PATH);
   const cluster: Cluster = {
     nodes: nodes.data?.items.length,
     policies: policies.data?.items.map((item) => item.document) ?? [],
