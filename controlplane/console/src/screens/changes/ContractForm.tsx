@@ -62,7 +62,7 @@ export function ContractForm({ text, terms, onChange, children }: ContractFormPr
           <Text>{syntaxError}</Text>
         </Notice>
       )}
-      <fieldset className="stack plain" disabled={syntaxError !== undefined}>
+      <fieldset className="plain-fieldset stack" disabled={syntaxError !== undefined}>
         <TextArea label="Description" rows={3} hint={requires("description") && REQUIRED} {...field(["description"])} />
         {children}
         <div className="form-row">

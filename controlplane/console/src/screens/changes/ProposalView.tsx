@@ -2,6 +2,7 @@ import { useState } from "react";
 import { post } from "../../app/api";
 import { useApi, useLoad } from "../../app/hooks";
 import { count } from "../../lib/format";
+import { Link } from "../../app/router";
 import type { Json } from "../../lib/json";
 import { splitPointer } from "../../lib/place";
 import { topicPath, urls } from "../../lib/urls";
@@ -90,8 +91,10 @@ export function ProposalView({ id }: { id: string }) {
       {decision.result ? (
         <Decided decision={decision} />
       ) : isClosed ? (
-        <Notice title={`No proposal ${id} that you may see is open.`} action={<AllChanges />}>
-          If it was accepted, the topic's history has the new version and its author. The audit log also has refusals.
+        <Notice title={`Proposal ${id} is not open, or you may not see it.`} action={<AllChanges />}>
+          If it was accepted, the topic's history has the new version and its author. The{" "}
+          <Link to={urls.cluster({ action: "subject.refuse" }, "audit")}>audit log</Link> has each refusal and its
+          reason.
         </Notice>
       ) : (
         <Loaded resource={proposal} what="the proposal">

@@ -141,8 +141,8 @@ export function WaitingView({ id }: { id: string }) {
             if (pending) return <Review change={pending} decision={decision} />;
             if (ended) return <Ended change={ended} />;
             return (
-              <Notice title={`No change ${id} that you may see is pending.`} action={<AllChanges />}>
-                Its requester and its approvers see the decision. That on an old change is only in the audit log.
+              <Notice title={`Change ${id} is not pending, or you may not see it.`} action={<AllChanges />}>
+                Its requester and its approvers see a recent decision here. Older ones are only in the audit log.
               </Notice>
             );
           }}

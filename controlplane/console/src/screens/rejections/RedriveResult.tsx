@@ -3,8 +3,8 @@ import type { ReactNode } from "react";
 import { count, plural } from "../../lib/format";
 import { indentJson, stringifyJson, type Json } from "../../lib/json";
 import { reportsCode } from "../../lib/phrases";
-import { urls } from "../../lib/urls";
-import { Badge, Diff, ErrorNotice, LinkButton, LongCode, Notice, Stat, Text } from "../../ui";
+import { Badge, Diff, ErrorNotice, LongCode, Notice, Stat, Text } from "../../ui";
+import { AllChanges } from "../changes/Ended";
 import { operationError, type Operation } from "../shared/operation";
 import { StoredRecords } from "../shared/StoredRecords";
 import type { Previewed, Redriven, Source } from "./redrive";
@@ -106,10 +106,7 @@ function Conclusion({ operation }: { operation: Operation<Redriven> }) {
     );
   if (reportsCode(error, "change.waits"))
     return (
-      <Notice
-        title="The change waits for a second person."
-        action={<LinkButton to={urls.changes()}>All changes</LinkButton>}
-      >
+      <Notice title="The change waits for a second person." action={<AllChanges />}>
         <Text>{error}</Text>
       </Notice>
     );
