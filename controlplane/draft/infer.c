@@ -193,7 +193,8 @@ static bool form_series(const struct sample_member *first, bool is_root)
 
 /* Removes the members whose names may be data, and returns false if the objects may be maps. A name
  * is steady if nine in ten of the objects that are not empty have it. The most frequent key of a
- * map can be steady too, so members of one type also need a name that every object has. */
+ * map can be steady too, so members of one type also need a name that every object has. If some
+ * records lack the object, all their names must be steady. */
 static bool keep_recurring_members(struct inference *x, struct sample_member **first,
                                    size_t objects_n, size_t filled, bool has_data)
 {
@@ -207,8 +208,9 @@ static bool keep_recurring_members(struct inference *x, struct sample_member **f
         has_data |= !is_identifier(m->name);
     }
     bool is_uniform = have_one_type(x, *first);
+    size_t others_max = objects_n < x->doc->node[0].count ? 0 : steady;
     if (steady == 0 || (is_uniform && constant == 0) || (!is_root && filled < INFER_EVIDENCE_MIN) ||
-        (is_uniform && !is_root && (others > steady || has_data)) ||
+        (is_uniform && !is_root && (others > others_max || has_data)) ||
         (is_uniform && form_series(*first, is_root)))
         return false;
     bool keeps_others = others <= INFER_OPTIONAL_BASE + 2 * steady && rare <= INFER_OPTIONAL_BASE;

@@ -62,6 +62,14 @@ static void observe(struct comparison *c, struct place *p, struct observation o)
     c->observations_n++;
 }
 
+static void note_rare_name(struct comparison *c, struct slice name, uint32_t value)
+{
+    if (c->rare_names.n == RARE_NAMES_MAX || map_get(&c->rare_names, name) != NULL)
+        return;
+    c->rare_value[c->rare_names.n] = value;
+    map_put(&c->rare_names, name, c);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): the inferred schema has a limited depth */
 static void follow(struct comparison *c, struct place *p, struct observation o)
 {
@@ -81,8 +89,10 @@ static void follow(struct comparison *c, struct place *p, struct observation o)
         return;
     for (uint32_t i = json_first(&c->doc, o.parent); i != JSON_NONE;
          i = json_sibling(&c->doc, o.parent, i + 1)) {
-        struct place *member = map_get(&p->member, json_string(&c->doc, i, &x->arena));
-        c->has_rare_fields |= member == NULL && p->map_value == NULL;
+        struct slice name = json_string(&c->doc, i, &x->arena);
+        struct place *member = map_get(&p->member, name);
+        if (member == NULL && p->map_value == NULL)
+            note_rare_name(c, name, o.value);
         o.node = i + 1;
         follow(c, member ? member : p->map_value, o);
     }
@@ -190,6 +200,7 @@ void comparison_run(struct analysis *x)
     }
     if (x->finding[FOUND_UNUSUAL_TYPE].count + x->finding[FOUND_UNUSUAL_MISSING].count > 0)
         collect(&c); /* for a draft that rejects them */
+    map_free(&c.rare_names);
     json_free(&schema);
     json_free(&c.doc);
     bytes_free(&c.text);

@@ -11,6 +11,7 @@ enum {
     KINDS_MAX = 62,
     KIND_FOREIGN = KINDS_MAX + 1, /* one of the types that nothing names, or of too many */
     ATTRIBUTES_MAX = 64,
+    RARE_NAMES_MAX = 256,
     TYPE_ABSENT = JSON_OBJECT + 1,
 };
 
@@ -37,10 +38,11 @@ struct place {
     struct place *following;    /* in the list of all places, which begins with the root */
 };
 
-/* A field with a few recurring words, such as a status, on which other fields can depend. */
+/* A field with a few recurring words or numbers, such as a status, on which others can depend. */
 struct attribute {
     const struct place *place;
     uint8_t *label; /* for each value, the number of its word; 0: it has none */
+    bool has_digits;
 };
 
 struct comparison {
@@ -52,7 +54,8 @@ struct comparison {
     uint8_t *kind;  /* likewise, its message type; 0: nothing tells it */
     struct place *root, **end;
     size_t observations_n;
-    bool has_rare_fields; /* some members are too rare to have a place */
+    struct map rare_names;               /* of members that are too rare to have a place */
+    uint32_t rare_value[RARE_NAMES_MAX]; /* for each of them, the first value that has it */
     struct attribute attribute[ATTRIBUTES_MAX];
     size_t attributes_n;
 };

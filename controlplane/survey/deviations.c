@@ -10,6 +10,7 @@ enum {
     REQUIRED_VALUES_MIN = 100,
     OPTION_ONE_IN = 10,   /* what at most so few values have, or lack, is a rare option */
     RARE_FIELDS_MAX = 4,  /* if more fields are seldom unset, that is how the topic is */
+    OPTIONS_MAX = 2,      /* likewise if more fields than these are rarely set */
     KIND_ONE_IN = 8,      /* what so many values of a message type have is usual for it */
     ATTRIBUTE_ONE_IN = 3, /* likewise for the word of an attribute */
 };
@@ -102,8 +103,11 @@ static bool are_other_objects(const struct test *t)
 static bool is_explained(const struct test *t)
 {
     const struct comparison *c = t->c;
+    /* Words with digits can be dates, versions or hosts, which change with a faulty release too. */
+    bool has_onset = series_has_onset(&t->series);
     for (const struct attribute *a = c->attribute; a < c->attribute + c->attributes_n; a++)
-        if (a->place != t->p && is_usual_for_labels(t, a->label, ATTRIBUTE_ONE_IN))
+        if (a->place != t->p && !(a->has_digits && has_onset) &&
+            is_usual_for_labels(t, a->label, ATTRIBUTE_ONE_IN))
             return true;
     return is_usual_for_labels(t, c->kind, KIND_ONE_IN) || are_other_objects(t);
 }
@@ -192,22 +196,36 @@ static bool is_seldom_unset(const struct series *s)
            !series_is_history(s);
 }
 
+/* The fields of a rare message type are no options. */
+static size_t count_rare_names(const struct comparison *c)
+{
+    size_t values_n[KIND_FOREIGN + 1] = {0}, n = 0;
+    for (size_t i = 0; i < c->n; i++)
+        values_n[c->kind[i]]++;
+    for (size_t i = 0; i < c->rare_names.n; i++)
+        n += values_n[c->kind[c->rare_value[i]]] * OPTION_ONE_IN > c->n;
+    return n;
+}
+
 /* A field that a few values of every age lack may be optional. It is assumed to be so if the topic
- * has other rare options. */
+ * has a field that is unset only a little more often, or several that are rarely set. */
 static bool has_rare_options(const struct comparison *c)
 {
-    size_t seldom_unset_n = 0;
+    size_t seldom_unset_n = 0, options_n = count_rare_names(c);
     for (const struct place *p = c->root; p != NULL; p = p->following) {
         if (p->name.p == NULL)
             continue;
         struct series s = run_test(c, p, ASPECT_PRESENCE, 0).series;
-        size_t set_n = s.n - s.odd_n, fewer_n = set_n < s.odd_n ? set_n : s.odd_n;
+        if (s.odd_n == 0 || s.odd_n == s.n || series_is_history(&s))
+            continue;
         if (is_seldom_unset(&s))
             seldom_unset_n++;
-        else if (fewer_n > 0 && fewer_n * OPTION_ONE_IN <= s.n && !series_is_history(&s))
+        else if (s.odd_n * OPTION_ONE_IN <= s.n)
             return true;
+        else if ((s.n - s.odd_n) * OPTION_ONE_IN <= s.n)
+            options_n++;
     }
-    return c->has_rare_fields || seldom_unset_n > RARE_FIELDS_MAX;
+    return options_n > OPTIONS_MAX || seldom_unset_n > RARE_FIELDS_MAX;
 }
 
 static void compare_presence(const struct comparison *c, const struct place *p, bool has_options,

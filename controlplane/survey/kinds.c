@@ -29,6 +29,10 @@ static struct slice type_in_field(const struct json_doc *doc, uint32_t value)
 {
     static const char *const names[] = {"type",  "eventType",   "event_type",   "event", "@type",
                                         "_type", "messageType", "message_type", "kind",  "op"};
+    uint32_t payload = json_find(doc, value, "payload");
+    if (payload != JSON_NONE && json_find(doc, value, "schema") != JSON_NONE &&
+        doc->node[value].count == 2) /* the envelope of Connect's JsonConverter */
+        value = payload;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         uint32_t node = json_find(doc, value, names[i]);
         if (json_type(doc, node) == JSON_STRING)
@@ -89,23 +93,25 @@ static bool has_digit(struct slice text)
     return false;
 }
 
-/* Words with digits are dates, versions or hosts, which change with a faulty release too. */
-static bool label_values(const struct comparison *c, const struct place *p, uint8_t *label)
+static bool label_values(const struct comparison *c, struct attribute *a)
 {
+    const struct place *p = a->place;
     struct slice word[LABELS_MAX];
     size_t words_n = 0;
     for (const struct observation *o = p->seen; o < p->seen + p->seen_n; o++) {
-        if (o->types != 1U << JSON_STRING && o->types != 1U << JSON_TRUE)
+        if (o->types != 1U << JSON_STRING && o->types != 1U << JSON_TRUE &&
+            o->types != 1U << JSON_NUMBER)
             continue;
         struct slice text = json_raw(&c->doc, o->node);
         size_t k = 0;
         while (k < words_n && !slice_eq(word[k], text))
             k++;
-        if (k == words_n && (k == LABELS_MAX || has_digit(text)))
+        if (k == words_n && k == LABELS_MAX)
             return false;
         if (k == words_n)
             word[words_n++] = text;
-        label[o->value] = (uint8_t)(k + 1);
+        a->has_digits |= has_digit(text);
+        a->label[o->value] = (uint8_t)(k + 1);
     }
     return words_n > 1 && words_n * LABEL_RECORDS_MIN <= p->present_n;
 }
@@ -119,8 +125,9 @@ void kinds_find(struct comparison *c)
         if (strstr(p->pointer, "/*") != NULL || p->present_n * 2 < c->n)
             continue;
         label = label ? memset(label, 0, c->n) : arena_zalloc(&c->x->arena, c->n, 1);
-        if (label_values(c, p, label)) {
-            c->attribute[c->attributes_n++] = (struct attribute){p, label};
+        struct attribute a = {.place = p, .label = label};
+        if (label_values(c, &a)) {
+            c->attribute[c->attributes_n++] = a;
             label = NULL;
         }
     }

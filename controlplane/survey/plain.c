@@ -131,7 +131,10 @@ static void examine_json(const struct forms *f, const struct series *others)
                                                  : UNCHECKED_BINARY);
         } else if (x->state[i] != RECORD_UNCHECKED) { /* or it names a schema of another format */
             analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
-            analysis_detail(x, FOUND_UNUSUAL_FORMAT, "not a JSON object or array");
+            analysis_detail(x, FOUND_UNUSUAL_FORMAT,
+                            syntax_begins_like_json(x->payload[i])
+                                ? "JSON with a repeated name, or several JSON values"
+                                : "not a JSON object or array");
         }
     }
 }

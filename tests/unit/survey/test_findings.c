@@ -330,7 +330,7 @@ static void test_json_schema(void **state)
     EXPECT("json record.invalid=3 record.undecodable=1");
     EXPECT_IN(json, "/by/* must be");
     w.source.registry = (struct survey_registry){0};
-    EXPECT("json record.undecodable=1 unusual.type=1 note.message-types=2 note.absent-field=1");
+    EXPECT("json record.undecodable=1 unusual.type=1 unusual.missing=1 note.message-types=2");
     EXPECT_IN(json, "\"valid\":0,\"invalid\":1");
     EXPECT_IN(json, "No registry was given");
 }

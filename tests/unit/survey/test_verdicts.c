@@ -180,6 +180,7 @@ static const struct {
     {"", "record.undecodable", "an empty value"},
     {"{" ID ",\"amount\":NaN," AT "}", "record.undecodable", "NaN or Infinity"},
     {"{\"id\":\"SECRET\xfc\"," AMOUNT "," AT "}", "record.undecodable", "not UTF-8"},
+    {"{" ID "," ID "}", "unusual.format", "a repeated name"},
     {"error: SECRET", "unusual.format", "not a JSON object"},
     {"{" ID ",\"amount\":\"1.5\"," AT "}", "unusual.type", "/amount is a string instead of a n"},
     {"{" ID "," AT "}", "unusual.missing", "/amount is missing"},
@@ -246,6 +247,15 @@ static void test_faults_among_optional_fields_and_types(void **state)
     EXPECT("375 unusual.missing=625");
     FILL(TEXT("{" ID ",\"release\":\"%s}", i < 750 ? "1.0\"," AMOUNT : "1.1\""));
     EXPECT("750 unusual.missing=250");
+    FILL(TEXT("{" ID ",\"release\":%s}", i < 750 ? "1," AMOUNT : "2"));
+    EXPECT("750 unusual.missing=250");
+    FILL(TEXT("{" ID "%s%s,\"note\":%s}", i % 50 ? "," AMOUNT : "",
+              i % 40 == 1 ? ",\"coupon\":1" : "", i % 15 == 1 ? "1" : "null"));
+    EXPECT("980 unusual.missing=20");
+    FILL(TEXT("{" ID ",\"type\":%s}", i % 50 == 1 ? "\"b\",\"why\":1,\"who\":1,\"how\":1"
+                                      : i % 50    ? "\"a\"," AMOUNT
+                                                  : "\"a\""));
+    EXPECT("980 unusual.missing=20 note.message-types=2");
 }
 
 static void test_clean_json(void **state)
@@ -276,8 +286,17 @@ static void test_clean_json(void **state)
     EXPECT("1000");
     FILL(i < 750 || i % 2 ? SLICE_LIT(ORDER) : SLICE_LIT("{" ID ",\"why\":1,\"who\":2}"));
     EXPECT("1000");
-    FILL(TEXT("{" ID ",\"parent\":%s%s}", i % 100 ? "1" : "null", i % 90 ? "" : ",\"gift\":true"));
+    FILL(TEXT("{" ID ",\"parent\":%s%s%s,\"note\":%s}", i % 100 ? "1" : "null",
+              i % 90 ? "" : ",\"gift\":true", i % 70 ? "" : ",\"rush\":true",
+              i % 15 ? "null" : "1"));
     EXPECT("1000 note.absent-field=10");
+    FILL(TEXT("{\"schema\":{},\"payload\":{\"op\":%s}}",
+              i == 500 ? "\"d\",\"after\":null" : "\"u\",\"after\":" ORDER));
+    EXPECT("1000 note.message-types=2");
+    FILL(TEXT("{" ID ",\"status\":%s}", i % 50 ? "200,\"size\":1" : "304,\"size\":null"));
+    EXPECT("1000");
+    FILL(TEXT("{" ID ",\"name\":%s}", i % 50 ? "\"paid.v1\"," AMOUNT : "\"void.v1\""));
+    EXPECT("1000");
 }
 
 static void test_cloud_events(void **state)
@@ -408,6 +427,9 @@ static void test_the_frequent_key_of_a_map(void **state)
     FILL(TEXT("{" ID ",\"by\":{%s}}", i % 30 ? "\"aSECRET\":1,\"bSECRET\":2" : "\"cSECRET\":1"));
     EXPECT("1000");
     FILL(TEXT("{" ID ",\"by\":{%s}}", i % 2 ? "\"aSECRET\":1" : ""));
+    EXPECT("1000");
+    FILL(i % 3 ? SLICE_LIT("{" ID "}")
+               : TEXT("{" ID ",\"by\":{\"aSECRET\":1%s}}", i % 2 ? ",\"bSECRET\":2" : ""));
     EXPECT("1000");
     FILL(i % 30 ? SLICE_LIT("{\"aSECRET\":1}") : SLICE_LIT("{\"bSECRET\":1}"));
     EXPECT("1000");
