@@ -8,11 +8,12 @@ enum {
     SET = ((1U << TYPE_ABSENT) - 1) & ~(1U << JSON_NULL),
     REQUIRED_ONE_IN = 30, /* a field that is unset in at most so few values seems to be required */
     REQUIRED_VALUES_MIN = 100,
-    OPTION_ONE_IN = 10,   /* what at most so few values have, or lack, is a rare option */
-    RARE_FIELDS_MAX = 4,  /* if more fields are seldom unset, that is how the topic is */
-    OPTIONS_MAX = 2,      /* likewise if more fields than these are rarely set */
-    KIND_ONE_IN = 8,      /* what so many values of a message type have is usual for it */
-    ATTRIBUTE_ONE_IN = 3, /* likewise for the word of an attribute */
+    OPTION_ONE_IN = 10,    /* what at most so few values have, or lack, is a rare option */
+    RARE_FIELDS_MAX = 4,   /* if more fields are seldom unset, that is how the topic is */
+    OPTIONS_MAX = 2,       /* likewise if more fields than these are rarely set */
+    VERY_RARE_ONE_IN = 75, /* for a field that is unset in at most so few, one of them suffices */
+    KIND_ONE_IN = 8,       /* what so many values of a message type have is usual for it */
+    ATTRIBUTE_ONE_IN = 3,  /* likewise for the word of an attribute */
 };
 
 enum aspect { ASPECT_PRESENCE, ASPECT_TYPE, ASPECT_DATE };
@@ -207,9 +208,9 @@ static size_t count_rare_names(const struct comparison *c)
     return n;
 }
 
-/* A field that a few values of every age lack may be optional. It is assumed to be so if the topic
- * has a field that is unset only a little more often, or several that are rarely set. */
-static bool has_rare_options(const struct comparison *c)
+/* A field that a few values of every age lack may be optional. Returns the evidence for that: the
+ * number of rarely set fields, or SIZE_MAX if other fields are rarely unset too. */
+static size_t count_rare_options(const struct comparison *c)
 {
     size_t seldom_unset_n = 0, options_n = count_rare_names(c);
     for (const struct place *p = c->root; p != NULL; p = p->following) {
@@ -221,18 +222,20 @@ static bool has_rare_options(const struct comparison *c)
         if (is_seldom_unset(&s))
             seldom_unset_n++;
         else if (s.odd_n * OPTION_ONE_IN <= s.n)
-            return true;
+            return SIZE_MAX;
         else if ((s.n - s.odd_n) * OPTION_ONE_IN <= s.n)
             options_n++;
     }
-    return options_n > OPTIONS_MAX || seldom_unset_n > RARE_FIELDS_MAX;
+    return seldom_unset_n > RARE_FIELDS_MAX ? SIZE_MAX : options_n;
 }
 
-static void compare_presence(const struct comparison *c, const struct place *p, bool has_options,
+static void compare_presence(const struct comparison *c, const struct place *p, size_t options_n,
                              bool is_declared)
 {
     struct test t = run_test(c, p, ASPECT_PRESENCE, 0);
     bool has_onset = series_has_onset(&t.series);
+    bool is_very_rare = t.series.odd_n * VERY_RARE_ONE_IN <= t.series.n;
+    bool has_options = options_n > (is_very_rare ? 0 : OPTIONS_MAX);
     if ((has_onset || (!is_declared && is_seldom_unset(&t.series))) && !is_explained(&t))
         report(&t, has_onset || !has_options ? FOUND_UNUSUAL_MISSING : FOUND_ABSENT);
 }
@@ -243,7 +246,7 @@ void deviations_find(struct comparison *c)
 {
     struct analysis *x = c->x;
     bool names_schemas = x->framing != FRAMING_NONE && x->types_n > 0;
-    bool has_options = !names_schemas && has_rare_options(c);
+    size_t options_n = names_schemas ? 0 : count_rare_options(c);
     for (const struct place *p = c->root; p != NULL; p = p->following) {
         if (p->is_map_value)
             continue;
@@ -254,6 +257,6 @@ void deviations_find(struct comparison *c)
         if (!is_declared)
             compare_forms(c, p, ASPECT_TYPE);
         if (p->name.p != NULL)
-            compare_presence(c, p, has_options, is_declared);
+            compare_presence(c, p, options_n, is_declared);
     }
 }

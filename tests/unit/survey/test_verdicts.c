@@ -286,10 +286,12 @@ static void test_clean_json(void **state)
     EXPECT("1000");
     FILL(i < 750 || i % 2 ? SLICE_LIT(ORDER) : SLICE_LIT("{" ID ",\"why\":1,\"who\":2}"));
     EXPECT("1000");
-    FILL(TEXT("{" ID ",\"parent\":%s%s%s,\"note\":%s}", i % 100 ? "1" : "null",
+    FILL(TEXT("{" ID ",\"parent\":%s%s}", i % 100 ? "1" : "null", i % 90 ? "" : ",\"gift\":true"));
+    EXPECT("1000 note.absent-field=10");
+    FILL(TEXT("{" ID ",\"parent\":%s%s%s,\"note\":%s}", i % 50 ? "1" : "null",
               i % 90 ? "" : ",\"gift\":true", i % 70 ? "" : ",\"rush\":true",
               i % 15 ? "null" : "1"));
-    EXPECT("1000 note.absent-field=10");
+    EXPECT("1000 note.absent-field=20");
     FILL(TEXT("{\"schema\":{},\"payload\":{\"op\":%s}}",
               i == 500 ? "\"d\",\"after\":null" : "\"u\",\"after\":" ORDER));
     EXPECT("1000 note.message-types=2");
