@@ -7,6 +7,7 @@
  * gives way to one that says more. */
 #include "asyncapi/import.h"
 #include "asyncapi/settings.h"
+#include "base/json_read.h"
 
 enum { SHAPE_DEPTH_MAX = 8, SHAPE_STEPS_MAX = 1000 }; /* for the unions of one payload */
 
@@ -253,6 +254,19 @@ static void choose_from_faststream(struct taking *t, const struct settings *s,
 
 /* ---- Other documents ---- */
 
+/* Does the i-th payload allow every object, and so the invalid ones of another message? */
+static bool covers_other_objects(struct taking *t, const struct taking_values *v, size_t i)
+{
+    if (!(shape_of(t, v->payload[i].node) & SHAPE_ANY_OBJECT))
+        return false;
+    for (size_t k = 0; k < v->n; k++)
+        if (shape_of(t, v->payload[k].node) == SHAPE_OTHER &&
+            json_find(t->doc, taking_peek(t, v->payload[k].node), "enum") == JSON_NONE &&
+            !taking_are_distinct(t, v->payload[i].node, v->payload[k].node))
+            return true;
+    return false;
+}
+
 static void check_written(struct taking *t, struct taking_values *v)
 {
     unsigned shapes = 0;
@@ -260,13 +274,14 @@ static void check_written(struct taking *t, struct taking_values *v)
     bool is_stated = false;
     for (size_t i = 0; i < v->n; i++) {
         unsigned shape = shape_of(t, v->payload[i].node);
-        untyped = shape == SHAPE_ANY ? v->message[i]->node : untyped;
+        if (shape == SHAPE_ANY || covers_other_objects(t, v, i))
+            untyped = v->message[i]->node;
         is_stated |= has_contents_stated(t, v, i);
         shapes |= shape;
     }
     if (untyped != JSON_NONE && shapes != SHAPE_ANY)
         taking_note(t, untyped, true,
-                    "this payload allows any value, so the topic's other messages would not be "
+                    "this payload allows any value or object, so the other messages would not be "
                     "enforced. Give it a schema or remove the message; to accept any value, state "
                     "value.schema: {} in the channel's x-writ");
     else if (!is_stated && is_within_shapes(shapes, SHAPE_STRINGS))

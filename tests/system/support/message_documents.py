@@ -56,7 +56,7 @@ CHANNELS = {
         "Created": {"payload": schema("Order"), "headers": header("created")},
         "Updated": {"payload": schema("Order"), "traits": [{"headers": {"allOf": [header("updated")]}}]},
         "Archived": {"payload": having(id=TEXT), "headers": header("archived")},
-        "Ping": {"payload": {"type": "object"}, "headers": header("ping")},
+        "Ping": {"payload": {"type": "object", "maxProperties": 1}, "headers": header("ping")},
         "Note": {"payload": {"enum": ["a", "b"]}, "headers": header("note")}},
     "chat": {name.title(): {"payload": {"properties": {"event": {"type": "string", "enum": [name]}, "subtype": {"enum": ["bot"]}}}}
              for name in ("hello", "goodbye")},

@@ -113,6 +113,8 @@ static void test_imported_payloads(void **state)
         {"{type: string}", NULL, NULL, "contentType: text/plain"},
         {"{type: string}, contentType: application/json", "\"a\"", "1", NULL},
         {"{type: integer}}, n: {payload: {}", NULL, NULL, "allows any value"},
+        {"{required: [a]}}, n: {payload: {type: object}", NULL, NULL, "allows any value or object"},
+        {"{type: integer}}, n: {payload: {type: object}", "{}", "[]", NULL},
         {"{type: integer}}, n: {name: n", NULL, NULL, "has no payload"},
         {"{type: integer}}, n: {name: n}}, x-writ: {value: {schema: '{\"const\": 2}'", "2", "1",
          NULL},
