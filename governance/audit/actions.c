@@ -119,5 +119,5 @@ bool audit_request_attempts(struct slice request, struct slice action)
     for (size_t i = 0; i < ATTEMPTS; i++)
         if (slice_eq_str(action, attempts[i].action))
             return has_request(&attempts[i], request) || slice_eq(request, action);
-    return slice_eq(request, action);
+    return slice_eq(request, action) || slice_eq(request, audit_action_of_request(action));
 }

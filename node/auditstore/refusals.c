@@ -176,9 +176,11 @@ static struct waiting *place_of(struct refusals *r, struct waiting *w)
 
 void refusals_add(struct refusals *r, const struct refusal *refusal)
 {
-    const struct slice text[TEXTS] = {refusal->principal, refusal->via,    refusal->address,
-                                      refusal->action,    refusal->target, refusal->code,
-                                      refusal->detail,    refusal->reason, refusal->correlation_id};
+    const struct slice action = audit_action_of_request(refusal->action);
+    const struct slice text[TEXTS] = {
+        refusal->principal,     refusal->via,  refusal->address, action,
+        refusal->target,        refusal->code, refusal->detail,  refusal->reason,
+        refusal->correlation_id};
     struct waiting w = {.first_ms = refusal->time_ms};
     for (int i = 0; i < TEXTS; i++)
         put(w.text[i], text[i]);
@@ -279,10 +281,8 @@ static void put_row(const struct refusals *r, sqlite3_stmt *s, struct bytes *out
     json_member_int(&w, "node", r->node_id);
     bool done = slice_eq_str(column_text(s, CODE), done_code);
     json_member_cstr(&w, "result", done ? "done" : "refused");
-    for (int i = 0; i < TEXTS; i++) {
-        struct slice text = done && i == CODE ? SLICE_LIT("") : column_text(s, i);
-        json_member_text(&w, names[i], i == ACTION ? audit_action_of_request(text) : text);
-    }
+    for (int i = 0; i < TEXTS; i++)
+        json_member_text(&w, names[i], done && i == CODE ? SLICE_LIT("") : column_text(s, i));
     json_member_int(&w, "times", sqlite3_column_int64(s, TEXTS + 3));
     json_member_time(&w, "last_at", sqlite3_column_int64(s, TEXTS + 2));
     json_end_object(&w);
