@@ -110,7 +110,7 @@ static const struct cli_option survey_options[] = {
     {"command-config", 0, "FILE", "properties file with TLS and the login, as for Kafka's tools"},
     {"registry", 0, "URL", "the schema registry (default: schema.registry.url of that file)"},
     {"topic", 0, "NAME", "only this topic, or those of PREFIX*; may be repeated"},
-    {"sample", 0, "N", "newest records to read of each topic (default: 1000)"},
+    {"sample", 0, "N", "records to read of each topic (default: 1000)"},
     {"out", 0, "DIR", "write report.html and drafts of contracts into this directory"},
     END_OF_OPTIONS,
 };
@@ -282,7 +282,7 @@ static const struct cli_command commands[] = {
      "restore a deleted topic",
      "Restores the topic with its records, contract, subjects and committed offsets. This is "
      "possible during the grace period, which a policy can set (deletion.grace). The topic keeps "
-     "its id and its offsets.\n\n"
+     "its ID and its offsets.\n\n"
      "  writ topic undelete shop.orders\n"},
     {"change list", "", 0, 0, NULL, true, true, cli_change_list,
      "list changes that are waiting for approval",
@@ -304,7 +304,7 @@ static const struct cli_command commands[] = {
     {"proposal show", "ID", 1, 1, proposal_show_options, true, true, cli_proposal_show,
      "show a proposal and its effect",
      "If you keep the contract in files, add the schema there too. Otherwise the next writ apply "
-     "reverts it.\n\n"
+     "stops at the guard reverts-schema.\n\n"
      "  writ proposal show 17\n"
      "  writ proposal show 17 --schema > schemas/order.avsc\n"},
     {"proposal accept", "ID", 1, 1, proposal_accept_options, true, true, cli_proposal_accept,
@@ -325,7 +325,7 @@ static const struct cli_command commands[] = {
      "  writ survey kafka-1:9093 --command-config client.properties --out survey/\n"},
     {"registry import", "URL", 1, 1, registry_import_options, true, false, NULL,
      "import schemas from another registry",
-     "Imports subjects, schema ids, settings and modes. Ids are preserved and reserved, so "
+     "Imports subjects, schema IDs, settings and modes. IDs are preserved and reserved, so "
      "existing "
      "records remain readable. The command can be repeated: what was already imported is left "
      "unchanged. Subjects of topics that have a contract are skipped.\n\n"

@@ -7,6 +7,11 @@ export function needsDeletedKeysGuard(message = ""): boolean {
   return message.includes(DELETED_KEYS_GUARD);
 }
 
+/** A command prints the code of a problem in parentheses, after its text. */
+export function reportsCode(message: string | null | undefined, code: string): boolean {
+  return Boolean(message?.split("\n").some((line) => line.endsWith(`(${code})`)));
+}
+
 export function withoutGuardAdvice(detail: string): string {
   return detail.replace(/; if this is intended, accept "[^"]*"$/, "");
 }
@@ -20,4 +25,8 @@ export function positionIn(detail: string): { line: number; column: number } | u
 /** Begins a message with a capital letter, unless it begins with a name, as in "billing of the team payments". */
 export function capitalized(message: string): string {
   return message.replace(/^[a-z]+ (?!of the team )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+}
+
+export function sentence(message: string): string {
+  return capitalized(message).replace(/\.?$/, ".");
 }

@@ -7,7 +7,6 @@ import type { OverdueItem, OverdueList, OverdueRelation } from "../../lib/bodies
 import { count, duration, plural } from "../../lib/format";
 import { nodeId } from "../../lib/map/graph";
 import { OVERDUE_PATH } from "../../lib/overdue";
-import { capitalized } from "../../lib/phrases";
 import { urls, withQuery } from "../../lib/urls";
 import { Badge, Card, Empty, LinkButton, Loaded, Notice, Pager, Table, Text, Time, View, type Column } from "../../ui";
 import { DOWNLOAD_PAGE_SIZE } from "../../ui/Download";
@@ -69,12 +68,13 @@ function Gaps({ list: { complete, unknown, hidden, relations } }: { list: Overdu
       )}
       {hidden.map((text) => (
         <Notice key={text}>
-          <Text>{capitalized(text)}</Text>
+          <Text>{`Not shown: ${text}.`}</Text>
         </Notice>
       ))}
       {unknown > 0 && (
         <Notice tone="warning" title={`The outcome of ${plural(unknown, "record")} is unknown.`}>
-          Compaction, retention or an erasure may have removed a reply before it was seen. Such records are not listed.
+          A record or a reply could not be decoded, or compaction, retention or an erasure may have removed a reply
+          before it was seen. Such records are not listed.
         </Notice>
       )}
       {relations.map(({ service, to, began, since }, i) => {

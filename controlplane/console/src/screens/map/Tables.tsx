@@ -5,7 +5,7 @@ import type { Difference, TopicFlows } from "../../lib/flows";
 import { rate, UNKNOWN } from "../../lib/format";
 import { LAYERS, type Graph, type MapEdge, type MapNode } from "../../lib/map/graph";
 import { urls } from "../../lib/urls";
-import { Badge, Card, Empty, Notice, Table, Text, type Column, type Tone } from "../../ui";
+import { Badge, Card, NoItems, Notice, Table, Text, type Column, type Tone } from "../../ui";
 import { focusUrl } from "./NodeBox";
 import { OverdueLink } from "./OverdueLink";
 
@@ -88,7 +88,7 @@ function exported({ edge, topic, other }: Row) {
     topic: topic.name,
     use: edge.to === topic.id ? "write" : "read",
     who: other.name,
-    kind: other.kind,
+    kind: other.webhook ? "webhook" : other.kind,
     team: other.team || null,
     inferred_from: edge.inferred ?? null,
     ...Object.fromEntries(LAYERS.map((layer) => [layer, edge[layer]])),
@@ -110,9 +110,13 @@ export function EdgeTable({ graph }: { graph: Graph }) {
     });
   }, [graph]);
   const empty = (
-    <Empty icon="map" title="Nobody uses these topics in the chosen layers.">
+    <NoItems
+      icon="map"
+      what="users of these topics in the chosen layers"
+      title="Nobody uses these topics in the chosen layers."
+    >
       Turn on another layer, or send a record.
-    </Empty>
+    </NoItems>
   );
   return (
     <Table

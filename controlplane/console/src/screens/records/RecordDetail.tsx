@@ -4,10 +4,12 @@ import { readBinary, toHex } from "../../lib/binary";
 import { hexDump, textToBase64 } from "../../lib/hex";
 import { topicPath, urls, withQuery } from "../../lib/urls";
 import { Badge, Code, CopyButton, LongCode, Facts, LinkButton, Loaded, Notice, Segmented, Text, Time } from "../../ui";
-import { ActionButton } from "../shared/ActionButton";
+import { RepairButton } from "../rejections/RepairButton";
 import { Signer } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
-import { isMasked, MASKED_NOTE, partText, quarantinedFrom, traceId } from "./record";
+import { SendButton } from "./AllowWriter";
+import { isMasked, MASKED_NOTE, partText, traceId } from "./record";
+import "./records.css";
 import { readPage } from "./useRecords";
 
 /** Reads one record. The data is null if retention or compaction has removed it. */
@@ -42,7 +44,7 @@ function Value({ record }: { record: StoredRecord }) {
   if (record.tombstone)
     return <p className="muted">This is a tombstone: it has no value. In a compacted topic it deletes its key.</p>;
   return (
-    <div className="stack tight">
+    <div className={form === "value" ? "stack tight record-value" : "stack tight"}>
       <div>
         <Segmented label="Form of the value" value={form} onChange={setForm} options={FORMS} />
       </div>
@@ -124,15 +126,14 @@ export function RecordDetail({ record, onResend }: { record: StoredRecord; onRes
               Trace
             </LinkButton>
           )}
-          {onResend && !isMasked(record) && (
-            <ActionButton
-              need={["topic.send", quarantinedFrom(record) ?? topic]}
-              small
-              icon="producer"
-              onClick={onResend}
-            >
-              {quarantinedFrom(record) ? "Send a copy to its topic" : "Send a copy"}
-            </ActionButton>
+          {onResend && (
+            <RepairButton record={record} onClick={onResend}>
+              {!isMasked(record) && (
+                <SendButton topic={topic} small onClick={onResend}>
+                  Send a copy
+                </SendButton>
+              )}
+            </RepairButton>
           )}
           <CopyButton
             text={

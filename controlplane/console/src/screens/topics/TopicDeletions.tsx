@@ -2,13 +2,35 @@
 import { useState } from "react";
 import { ApiError, get, post, request, type Page } from "../../app/api";
 import { navigate } from "../../app/router";
+import type { RecordCount } from "../../lib/bodies";
 import type { Topic } from "../../lib/contract";
+import { amountText } from "../../lib/counts";
 import type { Num } from "../../lib/json";
 import { topicPath, urls, withQuery } from "../../lib/urls";
 import { Menu } from "../../ui";
 import type { Plan } from "../changes/plan";
 import { PlanDialog, type Planned } from "../changes/PlanDialog";
 import { ActionButton } from "../shared/ActionButton";
+
+/** Undefined unless the leaders have counted all partitions. */
+async function holdingText(name: string, signal: AbortSignal): Promise<string | undefined> {
+  const count = await get<RecordCount>(topicPath(name, "/count"), { signal }).catch(() => undefined);
+  if (count?.accuracy !== "exact" && count?.accuracy !== "at-most") return undefined;
+  return `${name} holds ${amountText({ value: count.records, accuracy: count.accuracy }, "record")} now`;
+}
+
+/**
+ * The guards state upper limits, because the controller knows only offsets. If each of `topics` has a guard and can be
+ * counted, the leaders' counts replace them.
+ */
+async function withCounts(plan: Plan, topics: readonly string[], signal: AbortSignal): Promise<Plan> {
+  const guards = plan.violations.filter(({ code }) => code === "loses-records");
+  if (guards.length !== topics.length) return plan;
+  const texts = await Promise.all(topics.map((name) => holdingText(name, signal)));
+  if (texts.includes(undefined)) return plan;
+  const violations = plan.violations.map((one) => ({ ...one, detail: texts[guards.indexOf(one)] ?? one.detail }));
+  return { ...plan, violations };
+}
 
 /** The end offsets are fixed by the plan, so that later records stay, also after an approval. */
 async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
@@ -24,7 +46,7 @@ async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
   const plan = await post<Plan>(topicPath(name, `/cut-plan?starts=${starts}`), {}, { signal });
   if (!plan.violations.length) return { plan }; // every loss of records has a guard
   return {
-    plan,
+    plan: await withCounts(plan, [name], signal),
     apply: (accepted, headers) =>
       post(withQuery(topicPath(name, `/cut?starts=${starts}`), { accept: accepted.join(",") }), {}, { headers }),
   };
@@ -32,8 +54,10 @@ async function planCut(name: string, signal: AbortSignal): Promise<Planned> {
 
 async function planDeletion(name: string, signal: AbortSignal): Promise<Planned> {
   const { version } = await get<Topic>(topicPath(name), { signal });
+  const plan = await post<Plan>(topicPath(name, "/delete-plan"), {}, { signal });
+  const losing = plan.impact.flatMap(({ code, name: topic }) => (code === "records-lost" && topic ? [topic] : []));
   return {
-    plan: await post<Plan>(topicPath(name, "/delete-plan"), {}, { signal }),
+    plan: await withCounts(plan, losing, signal),
     apply: (accepted, headers) =>
       request("DELETE", withQuery(topicPath(name), { accept: accepted.join(",") }), {
         headers: { ...headers, "If-Match": `"${version}"` },
