@@ -50,19 +50,19 @@ static enum mark mark_of(const struct test *t, const struct observation *o)
     return t->kinds >> t->c->kind[o->value] & 1 ? mark_regardless_of_kind(t, o) : MARK_SKIPPED;
 }
 
-#define EACH_OBSERVATION(o, p)                                                                     \
+#define OBSERVATION_EACH(o, p)                                                                     \
     for (const struct observation *(o) = (p)->seen; (o) < (p)->seen + (p)->seen_n; (o)++)
 
 static struct test run_test(const struct comparison *c, const struct place *p, enum aspect aspect,
                             unsigned usual)
 {
     struct test t = {.c = c, .p = p, .aspect = aspect, .usual = usual, .kinds = 1};
-    EACH_OBSERVATION(o, p)
-    t.kinds |= (uint64_t)(mark_regardless_of_kind(&t, o) == MARK_USUAL) << c->kind[o->value];
+    OBSERVATION_EACH (o, p)
+        t.kinds |= (uint64_t)(mark_regardless_of_kind(&t, o) == MARK_USUAL) << c->kind[o->value];
     t.kinds &= ~(UINT64_C(1) << KIND_FOREIGN);
-    EACH_OBSERVATION(o, p)
-    if (mark_of(&t, o) != MARK_SKIPPED)
-        series_add(&t.series, mark_of(&t, o) == MARK_ODD);
+    OBSERVATION_EACH (o, p)
+        if (mark_of(&t, o) != MARK_SKIPPED)
+            series_add(&t.series, mark_of(&t, o) == MARK_ODD);
     return t;
 }
 
@@ -74,14 +74,14 @@ static bool is_usual_for_labels(const struct test *t, const uint8_t *label, size
 {
     struct series among = {0};
     uint64_t labels = 0;
-    EACH_OBSERVATION(o, t->p)
-    labels |= (uint64_t)(mark_of(t, o) == MARK_ODD) << label[o->value];
+    OBSERVATION_EACH (o, t->p)
+        labels |= (uint64_t)(mark_of(t, o) == MARK_ODD) << label[o->value];
     /* A single value can have a rare word by chance. */
     if ((labels & 1) || t->series.odd_n < 2 * (size_t)__builtin_popcountll(labels))
         return false;
-    EACH_OBSERVATION(o, t->p)
-    if (mark_of(t, o) != MARK_SKIPPED && labels >> label[o->value] & 1)
-        series_add(&among, mark_of(t, o) == MARK_ODD);
+    OBSERVATION_EACH (o, t->p)
+        if (mark_of(t, o) != MARK_SKIPPED && labels >> label[o->value] & 1)
+            series_add(&among, mark_of(t, o) == MARK_ODD);
     return among.n < t->series.n && among.odd_n * one_in >= among.n && !series_has_onset(&among);
 }
 
@@ -90,8 +90,7 @@ static bool are_other_objects(const struct test *t)
 {
     uint32_t usual = JSON_NONE;
     size_t unlike_n = 0;
-    EACH_OBSERVATION(o, t->p)
-    {
+    OBSERVATION_EACH (o, t->p) {
         enum mark mark = t->p->name.p ? mark_of(t, o) : MARK_SKIPPED;
         if (mark == MARK_USUAL)
             usual = o->parent;
@@ -150,8 +149,7 @@ static void report(const struct test *t, enum survey_code code)
 {
     const char *pointer = pointer_of(t->c, t->p);
     const struct observation *last = NULL;
-    EACH_OBSERVATION(o, t->p)
-    {
+    OBSERVATION_EACH (o, t->p) {
         if (mark_of(t, o) != MARK_ODD)
             continue;
         analysis_mark(t->c->x, t->c->record[o->value], code);
@@ -167,8 +165,7 @@ static void compare_forms(const struct comparison *c, const struct place *p, enu
 {
     size_t n[DATE_FORMS] = {0}, set_n = 0;
     unsigned oldest = 0, most = 0; /* 0 is neither a type nor a date */
-    EACH_OBSERVATION(o, p)
-    {
+    OBSERVATION_EACH (o, p) {
         unsigned types = o->types & SET;
         if (types == 0)
             continue;
