@@ -17,7 +17,7 @@ SECTIONS = {  # in the page's order, with their introductions
     "Tiered storage": "Only nodes that have `tier-store`, or replicas of a tiered topic, report these.",
     "Links": "These metrics exist only while the cluster has a [Link](links.md). They are updated once a second.",
     "Replies": "The node that checks a service's [replies](../how-to/replies.md) reports these.",
-    "Attachments": "The leader of partition 0 of a topic's [object store](attachments.md) reports these.",
+    "Attachments": "The leader of partition 0 of [`NAME.objects`](attachments.md) reports these.",
     "Admin API, audit log and ledger": "",
     "Connections and network": "",
     "Requests": "",
@@ -34,6 +34,7 @@ SECTIONS = {  # in the page's order, with their introductions
     "Events over HTTP": "",
     "OpenTelemetry": "These metrics exist only when the [export](../how-to/monitor.md#export-to-opentelemetry) is configured.",
 }
+COLUMNS = ("Name", "Type", "Labels", "Description")  # a table leaves out a column that is empty
 ROW = re.compile(r'METRIC\w*\((?:\w+, )?"(\w+)", (GAUGE|COUNTER|HISTOGRAM), [^"]*"([^"]+)"(.*)\)')
 
 
@@ -57,9 +58,11 @@ def main():
         read(path, tables)
     for heading, introduction in SECTIONS.items():
         print(f"\n## {heading}\n\n{introduction}".rstrip())
-        print("\n| Name | Type | Labels | Description |\n|---|---|---|---|")
-        for row in tables[heading]:
-            print("|", " | ".join(row), "|")
+        rows = tables[heading]
+        columns = [i for i in range(len(COLUMNS)) if any(row[i] for row in rows)]
+        print("\n|", " | ".join(COLUMNS[i] for i in columns), "|\n" + "|---" * len(columns) + "|")
+        for row in rows:
+            print("|", " | ".join(row[i] for i in columns), "|")
 
 
 if __name__ == "__main__":
