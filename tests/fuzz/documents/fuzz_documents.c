@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "documents/documents.h"
 #include "os/files.h"
 
@@ -105,6 +106,13 @@ int __wrap_file_read(const char *path, size_t most, struct bytes *out, struct er
         return err_set(err, ERR_IO, "%s: cannot be read", path);
     bytes_add_slice(out, files[i].text);
     return 0;
+}
+
+/* The linker does not replace the call of file_read within its own file. */
+int __wrap_file_read_text(const char *path, size_t most, struct bytes *out, struct err *err)
+{
+    int rc = __wrap_file_read(path, most, out, err);
+    return rc != 0 ? rc : text_decode(path, out, err);
 }
 
 static void check_document(const struct documents *d, size_t i)

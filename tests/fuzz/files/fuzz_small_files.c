@@ -1,22 +1,28 @@
 /* Small files and responses that commands and nodes read. The first byte chooses the parser. */
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "cli/contracts/export_history.h"
 #include "cli/erasure/erasure.h"
 #include "cli/record.h"
 #include "clientconfig/description.h"
 #include "commands/backup/manifest.h"
+#include "commands/backup/manifest_seal.h"
 #include "commands/backup/offsets.h"
 #include "diagnostics/internal.h"
 #include "httpclient/response.h"
 #include "identity/join.h"
 #include "link/identity.h"
+#include "log/arrivals.h"
 #include "member/member.h"
 #include "otlp/decode.h"
 #include "otlp/settings.h"
 #include "placement/clock_note.h"
 #include "placement/usage.h"
+#include "tier/footer_code.h"
 
+#include <openssl/sha.h>
 #include <stdlib.h>
 
 static struct slice manifest_text;
@@ -209,12 +215,93 @@ static void read_otlp_pairs(struct slice in)
     mem_free(list);
 }
 
+/* The text is UTF-8, and does not depend on the pieces in which the bytes arrive. */
+static void read_text(struct slice in)
+{
+    struct bytes whole = {0}, undecoded = {0}, joined = {0};
+    struct text_decoder d = {0};
+    struct err err = {0};
+    int rc = 0;
+    bytes_add_slice(&whole, in);
+    bool is_text = text_decode(NULL, &whole, &err) == 0;
+    for (size_t i = 0; i < in.n && rc == 0; i++) {
+        bytes_add_u8(&undecoded, in.p[i]);
+        rc = text_decode_piece(&d, &undecoded, i + 1 == in.n, &joined, &err);
+    }
+    ASSERT(is_text == (rc == 0));
+    ASSERT(!is_text || (utf8_valid(bytes_slice(&whole)) && whole.n == joined.n &&
+                        (whole.n == 0 || memcmp(whole.p, joined.p, whole.n) == 0)));
+    bytes_free(&whole);
+    bytes_free(&undecoded);
+    bytes_free(&joined);
+}
+
+/* The first three bytes say where one byte of the others is damaged, and how. */
+static void correct_damage(struct slice in)
+{
+    uint8_t sha256[SHA256_DIGEST_LENGTH];
+    struct bytes intact = {0}, damaged = {0};
+    if (in.n < 5 || in.p[2] == 0)
+        return;
+    bytes_add_slice(&intact, slice_from(in, 3));
+    (void)manifest_correct(&intact);
+    manifest_seal(&intact);
+    bytes_add_slice(&damaged, bytes_slice(&intact));
+    damaged.p[be16_get(in.p) % damaged.n] ^= in.p[2];
+    ASSERT(manifest_correct(&damaged) == MANIFEST_CORRECTED);
+    ASSERT(slice_eq(bytes_slice(&damaged), bytes_slice(&intact)));
+
+    tier_footer_add_code(&damaged);
+    SHA256(damaged.p, damaged.n, sha256);
+    damaged.p[be16_get(in.p) % damaged.n] ^= in.p[2];
+    ASSERT(tier_footer_correct(damaged.p, damaged.n, sha256));
+    ASSERT(memcmp(damaged.p, intact.p, intact.n) == 0);
+    bytes_free(&intact);
+    bytes_free(&damaged);
+}
+
+static void read_arrivals(struct slice in)
+{
+    struct arrivals a = {0};
+    arrivals_raise_all(&a, in);
+    arrivals_thin(&a, INT64_C(1700000000000));
+    for (uint32_t i = 1; i < a.n; i++)
+        ASSERT(a.mark[i].offset > a.mark[i - 1].offset &&
+               a.mark[i].time_ms > a.mark[i - 1].time_ms);
+    arrivals_free(&a);
+}
+
+/* The body of a request to join, or of its response, from somebody who has the token. */
+static void read_join_body(struct slice in)
+{
+    static struct join_question question;
+    static struct join_answer answer;
+    struct link_token token = {.id = "id"};
+    struct err err = {0};
+    for (int is_answer = 0; is_answer < 2; is_answer++) {
+        struct bytes text = {0};
+        uint8_t mac[32];
+        link_token_mac(&token, is_answer, in, mac);
+        bytes_add_str(&text, "{\"token\":\"id\",\"body\":\"");
+        base64url_add(&text, in);
+        bytes_add_str(&text, "\",\"mac\":\"");
+        base64url_add(&text, slice_of(mac, sizeof mac));
+        bytes_add_str(&text, "\"}");
+        if (is_answer)
+            (void)join_answer_read(&token, bytes_slice(&text), &answer, &err);
+        else if (join_question_read(&token, bytes_slice(&text), &question, &err) == 0)
+            ASSERT(question.incarnation != 0 && question.node_id >= 0);
+        bytes_free(&text);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static void (*const parsers[])(struct slice) = {
-        read_manifest, read_offsets, read_subjects, read_history, read_keys,     read_connection,
-        read_response, read_image,   read_usage,    read_clock,   read_log_line, read_otlp_pairs};
+        read_manifest, read_offsets,   read_subjects, read_history,  read_keys,     read_connection,
+        read_response, read_image,     read_usage,    read_clock,    read_log_line, read_otlp_pairs,
+        read_text,     correct_damage, read_arrivals, read_join_body};
     if (size > 0)
         parsers[(size_t)(data[0] & 15) % (sizeof parsers / sizeof *parsers)](
             slice_of(data + 1, size - 1));

@@ -43,6 +43,12 @@ static bool topics_find(const void *arg, struct slice name, struct group_topic *
     return slice_eq(name, out->name);
 }
 
+static bool counts_partitions(const void *arg)
+{
+    (void)arg;
+    return true;
+}
+
 static const struct group_topics TOPICS = {
     .version = topics_version, .count = topics_count, .at = topics_at, .find = topics_find};
 
@@ -227,6 +233,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     config.members_max = INT32_MAX;
     config.memory_max_bytes = 8 << 20;
     config.topics = &TOPICS;
+    config.counts_partitions = counts_partitions;
     struct group_shard *a = group_shard_new(&config, 0, NOW_MS);
     struct group_shard *b = group_shard_new(&config, 0, NOW_MS);
     struct bytes batch = {0};

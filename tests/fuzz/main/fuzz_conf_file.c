@@ -1,16 +1,17 @@
 /* A node's configuration file. The node and writ check-config agree on whether it can be read. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "main/conf_key.h"
 
 static struct slice input;
 
-int __wrap_file_read(const char *path, size_t most, struct bytes *out, struct err *err)
+int __wrap_file_read_text(const char *path, size_t most, struct bytes *out, struct err *err)
 {
     if (strcmp(path, "input") != 0 || input.n > most)
         return err_set(err, ERR_IO, "%s: cannot be read", path);
     bytes_add_slice(out, input);
-    return 0;
+    return text_decode(path, out, err);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

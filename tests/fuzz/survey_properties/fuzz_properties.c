@@ -1,13 +1,40 @@
-/* A client's properties file, and each of its values as a JAAS entry. All results must be UTF-8. */
+/* A client's properties file: as the survey's settings, and each of its values as a JAAS entry. All
+ * results must be UTF-8. No file that it names can be read. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "commands/survey/properties.h"
+#include "commands/survey/settings.h"
+
+static struct slice input;
+
+int __wrap_file_read(const char *path, size_t most, struct bytes *out, struct err *err)
+{
+    (void)most, (void)out;
+    return err_set(err, ERR_IO, "%s: cannot be read", path);
+}
+
+int __wrap_file_read_text(const char *path, size_t most, struct bytes *out, struct err *err)
+{
+    (void)path, (void)most, (void)err;
+    bytes_add_slice(out, input);
+    return 0;
+}
+
+static void read_settings(void)
+{
+    struct survey_settings settings;
+    struct err err = {0};
+    ASSERT(survey_settings_read(&settings, "input", NULL, &err) == 0 || err.msg[0] != '\0');
+    survey_settings_free(&settings);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct property *last = NULL, *options = NULL;
     struct arena arena;
+    input = slice_of(data, size);
+    read_settings();
     arena_init(&arena, 0);
     (void)properties_parse(slice_of(data, size), &arena, &last, NULL);
     for (const struct property *p = last; p != NULL; p = p->earlier) {

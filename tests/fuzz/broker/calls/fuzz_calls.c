@@ -1,19 +1,22 @@
 /* Calls and responses from another node, with any payloads, against a whole broker in the
  * deterministic world, which checks its invariants after each step. Every call must be answered.
  * The input is a sequence of: form and kind (3 and 5 bits), length, payload. In a payload, the
- * strings in `placeholder` stand for the IDs of the topic "t" and of its object store. */
+ * strings in `placeholder` stand for the IDs of the topic "t", of its object store and of a retry
+ * topic. */
 #include "../../steps.h"
 #include "harness/client.h"
 #include "harness/inside.h"
 
 #include "broker/partitions/partition.h"
 #include "broker/partitions/repair/repair_peer.h"
+#include "broker/queues/copies.h"
+#include "broker/waiting_call.h"
 
 #define TOPIC(partitions)                                                                          \
     "{\"kind\":\"Topic\",\"name\":\"t\",\"team\":\"f\",\"value\":{\"format\":\"bytes\"},"          \
     "\"mode\":\"quarantine\",\"attachments\":{\"max_size\":\"1MiB\",\"unused\":\"1s\"},"           \
     "\"once\":{\"header\":\"id\",\"window\":\"1h\",\"replay\":\"topic\"},"                         \
-    "\"replicas\":1,\"partitions\":" #partitions "}"
+    "\"retry\":[\"1s\"],\"replicas\":1,\"partitions\":" #partitions "}"
 
 enum { PEER = 2, CALLS_MAX = 32, TIMEOUT_MS = 50, AWAIT_MS = 3000, ANSWER_MS = 60000 };
 
@@ -28,7 +31,8 @@ static const enum form forms[8] = {CALL,     ONE_WAY,      CALL,  ONE_WAY,
                                    RESPONSE, RAW_RESPONSE, PAUSE, CALL};
 
 static const char *const placeholder[][2] = {{"<ID of a topic.>", "t"},
-                                             {"<ID of a store.>", "t.objects"}};
+                                             {"<ID of a store.>", "t.objects"},
+                                             {"<ID of retries.>", "t.retry-1.g"}};
 
 static struct world *world;
 static uint64_t peer;
@@ -92,6 +96,7 @@ static void set_up(void)
                        "\"storage\":\"1MiB\"},"
                        "{\"kind\":\"Producer\",\"name\":\"p\",\"team\":\"f\",\"topics\":[\"*\"],"
                        "\"principals\":[\"anonymous\"]}," TOPIC(1) "]");
+    client_create_topic(world, world_connect(world), "t.retry-1.g", 1);
     produce("a");
     world_run_ms(world, TIMEOUT_MS);
     struct partition *p = topic_by_name(world_broker(world), SLICE_LIT("t"))->partition[0];
@@ -213,16 +218,19 @@ static void respond(enum form form, enum peer_call_kind kind, struct slice paylo
         handlers[kind] = respond_locally;
     calls->handlers = handlers;
     awaited = payload;
-    for (int64_t end_ms = world_now_ms(world) + AWAIT_MS;
+    int64_t await_ms = AWAIT_MS + (kind == PEER_CALL_WAITING ? WAITING_EVERY_MS : 0);
+    for (int64_t end_ms = world_now_ms(world) + await_ms;
          awaited.p && world_now_ms(world) < end_ms && world_step(world);)
         respond_as_peer(form, kind);
     calls->handlers = real;
 }
 
-/* The broker asks for no copy, because it has no damage. */
+/* The broker asks for no copy, because it has no damage and no redriven letters. */
 static void decode_response(struct slice payload)
 {
     struct copy_response copy;
+    for (struct queue_copy_iter it = {.batches = payload}; queue_copy_next(&it);)
+        ASSERT(it.origin >= 0);
     ASSERT(repair_peer_decode(0, payload, &copy));
     ASSERT(!copy.batches.p || slice_end(copy.batches) == slice_end(payload));
 }

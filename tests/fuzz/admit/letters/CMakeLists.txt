@@ -1,0 +1,1 @@
+writ_fuzzer(NAME admit_letters SOURCES fuzz_letters.c USES world)
