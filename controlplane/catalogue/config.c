@@ -2,6 +2,7 @@
 #include "catalogue/min_insync.h"
 
 #include "base/check.h"
+#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stddef.h>
@@ -25,6 +26,7 @@ struct known {
     .is = {name, SETTING_##type, fallback, NULL, about, true}
 
 #define FOREVER     "9223372036854775807"
+#define ANY_RECORD  "2147483639" /* the largest array of a JVM */
 #define NO_COPY_LAG "Ignored: the node setting tier-upload-after limits the wait for an upload."
 #define NO_LEVEL    "Batches are stored as the producer compressed them."
 #define SYNCED      "Ignored: every record is synced before it is acknowledged."
@@ -47,6 +49,9 @@ static const struct known settings[] = {
          "delete.retention.ms", LONG, "86400000", "log.cleaner.delete.retention.ms",
          "How long a tombstone or transaction marker is kept after compaction first processes it."),
      0, INT64_MAX, .offset = AT(compaction.delete_retention_ms)},
+    {PASSING("errors.deadletterqueue.group.enable", BOOLEAN, "false",
+             "Share groups write only to their own dead-letter topics."),
+     .only = "a share group's dead letters go to TOPIC.dead.GROUP, as the contract of TOPIC says"},
     {SETTING("file.delete.delay.ms", LONG, "60000", "log.segment.delete.delay.ms",
              "Files are deleted as soon as they are no longer being read."),
      0, INT64_MAX},
@@ -67,6 +72,9 @@ static const struct known settings[] = {
     {SETTING("max.compaction.lag.ms", LONG, FOREVER, "log.cleaner.max.compaction.lag.ms",
              "Replaced and deleted records are removed within this time, even on an idle topic."),
      1, INT64_MAX, .offset = AT(compaction.max_lag_ms)},
+    {PASSING(CONFIG_DECOMPRESSED, INT, ANY_RECORD,
+             "Largest record that is accepted in a compressed batch, after decompression."),
+     1, INT32_MAX},
     {SETTING("max.message.bytes", INT, "1048588", "message.max.bytes",
              "Largest record batch that is accepted."),
      0, INT32_MAX, .offset = AT(max_message_bytes)},
@@ -373,6 +381,9 @@ bool config_differs(struct slice name, const struct view_topic *was, const struc
     const struct known *k = find(name);
     if (slice_eq_str(name, "max.message.bytes"))
         return now->max_message_bytes < was->max_message_bytes;
+    if (slice_eq_str(name, CONFIG_DECOMPRESSED))
+        return config_decompressed_bytes(was) > 0 && now->contract &&
+               now->contract->record_limit_bytes != config_decompressed_bytes(was);
     if (slice_eq_str(name, "cleanup.policy"))
         return now->cleanup != was->cleanup;
     if (slice_eq_str(name, "message.timestamp.type"))
@@ -405,4 +416,19 @@ int64_t config_own_number(const struct view_topic *t, const char *name)
         if (slice_eq_str(t->config[i].name, name) && parse_int(t->config[i].value, &v))
             return v;
     return 0;
+}
+
+int64_t config_decompressed_bytes(const struct view_topic *t)
+{
+    int64_t own = config_own_number(t, CONFIG_DECOMPRESSED);
+    return own < slice_to_int(SLICE_LIT(ANY_RECORD), INT32_MAX) ? own : 0;
+}
+
+int64_t config_batch_max_bytes(int64_t record_max_bytes)
+{
+    struct view_topic standard = {0};
+    config_defaults(&standard);
+    if (record_max_bytes < 0)
+        return INT64_MAX;
+    return max_i64(record_max_bytes + CONFIG_BATCH_OVERHEAD_BYTES, standard.max_message_bytes);
 }

@@ -12,6 +12,10 @@ enum {
     CONFIG_BATCH_OVERHEAD_BYTES = 4096, /* a batch around its largest record */
 };
 
+/* Kafka 4.4's limit on each record of a compressed batch. Storing it needs
+ * FEATURE_DECOMPRESSED_LIMIT. */
+#define CONFIG_DECOMPRESSED "max.decompressed.message.bytes"
+
 #define CONFIG_COMPACTION "writ.compaction" /* "on", "held": plan_compaction.c */
 /* 1 on a retry or dead-letter topic that was created when a subject already had its name: the team
  * does not own that topic's subjects. Kafka's requests neither show nor accept it, and release
@@ -34,7 +38,7 @@ struct config_setting {
     const char *fallback;    /* when a topic does not set it */
     const char *broker_name; /* the setting of a Kafka broker that gives the default, or NULL */
     const char *about;       /* what happens here */
-    bool past;               /* of Kafka 3 only: shown where a topic has it */
+    bool past;               /* not in every Kafka 4: shown where a topic has it */
 };
 
 /* All of them, sorted by name. */
@@ -59,5 +63,10 @@ bool config_differs(struct slice name, const struct view_topic *was, const struc
 void config_settle_tiering(struct view_topic *t);
 /* The number that the topic itself sets, 0: it sets none, so what each node is set to counts. */
 int64_t config_own_number(const struct view_topic *t, const char *name);
+/* The topic's own CONFIG_DECOMPRESSED, also if a contract replaces it; 0: it states no limit. */
+int64_t config_decompressed_bytes(const struct view_topic *t);
+/* The largest max.message.bytes under a Policy's limits.record, which may be -1. As for a contract,
+ * the limit on records does not lower the default size of a batch. */
+int64_t config_batch_max_bytes(int64_t record_max_bytes);
 
 #endif

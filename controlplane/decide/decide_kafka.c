@@ -65,6 +65,9 @@ static struct view_config *read_configs(struct plan *p)
             outcome_set(p->out, ERR_INVALID, "config.invalid", "%s", err.msg);
             return NULL;
         }
+        if (list[i].value.p && slice_eq_str(list[i].name, CONFIG_DECOMPRESSED) &&
+            !plan_needs(p, FEATURE_DECOMPRESSED_LIMIT))
+            return NULL;
         for (size_t k = 0; k < i; k++)
             if (slice_eq(list[k].name, list[i].name)) {
                 outcome_set(p->out, ERR_INVALID, "config.invalid", "%.*s is given twice",

@@ -143,14 +143,20 @@ static void put_timestamp(const struct analysis *x, const struct needs *n, struc
 
 static void put_limits(const struct analysis *x, const struct needs *n, struct json_writer *w)
 {
-    /* Kafka limits compressed batches, so a record can be larger than the setting. */
+    /* max.message.bytes limits compressed batches, so a record can be larger than that setting. */
     int64_t allowed = slice_to_int(analysis_setting(x, "max.message.bytes"), INT32_MAX);
     int64_t units = max_i64(allowed / RECORD_DEFAULT_BYTES,
                             ((int64_t)n->largest_bytes - 1) / RECORD_DEFAULT_BYTES + 1);
+    int64_t limit_bytes = min_i64(units * RECORD_DEFAULT_BYTES, POLICY_RECORD_MAX_BYTES);
+    /* Records that are older than this setting, or not compressed, can exceed it too. */
+    int64_t stated = slice_to_int(analysis_setting(x, "max.decompressed.message.bytes"),
+                                  POLICY_RECORD_MAX_BYTES);
     char text[TIME_TEXT_SIZE];
-    if (units <= 1)
+    if (stated > 0 && (uint64_t)stated >= n->largest_bytes)
+        limit_bytes = stated;
+    if (limit_bytes == RECORD_DEFAULT_BYTES)
         return;
-    size_text(min_i64(units * RECORD_DEFAULT_BYTES, POLICY_RECORD_MAX_BYTES), text);
+    size_text(limit_bytes, text);
     begin_group(w, "limits");
     json_member_cstr(w, "record", text);
     json_end_object(w);

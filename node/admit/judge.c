@@ -6,6 +6,7 @@
 #include "admit/written_back.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/config.h"
 #include "policy/masks/personal.h"
 #include "wire/error.h"
 #include "wire/outcome.h"
@@ -153,8 +154,9 @@ static int16_t judge_batch_error(const struct admit_job *job, int32_t records_n)
         not_granted += job->refusal[i].verdict.code == VERDICT_WRITE_NOT_GRANTED;
     }
     /* Of several records 10 tells neither which nor why: Java splits the batch by a size of its
-     * own, may get the same one again, and sends it until the time of all of them is over. */
-    if (too_large && records_n == 1)
+     * own, may get the same one again, and sends it until the time of all of them is over. Without
+     * a contract, the limit is Kafka's, which answers 87. */
+    if (too_large && records_n == 1 && job->topic->contract)
         return WIRE_E_MESSAGE_TOO_LARGE;
     /* 29 poisons the topic in librdkafka, so it is never said for one bad record among others. */
     if (not_granted == job->refusals_n &&
@@ -410,8 +412,35 @@ static bool judge_is_masked(const struct admit_job *job, const struct wire_recor
     return true;
 }
 
+/* As in Kafka, it applies only to compressed batches, and not to copies of stored ones. 0: none. */
+static int64_t decompressed_limit_bytes(const struct admit_job *job, const struct wire_batch *batch)
+{
+    if (job->topic->contract || job->is_copy || wire_batch_codec(batch) == WIRE_CODEC_NONE)
+        return 0;
+    return config_decompressed_bytes(job->topic);
+}
+
+/* Kafka does not count the varint that holds the record's length. */
+static bool judge_is_too_large(const struct wire_record *record, int64_t limit_bytes,
+                               struct verdict *out)
+{
+    if (limit_bytes == 0)
+        return false;
+    size_t length_bytes = 1;
+    while (record->bytes.p[length_bytes - 1] & 0x80)
+        length_bytes++;
+    size_t size_bytes = record->bytes.n - length_bytes;
+    if (size_bytes <= (uint64_t)limit_bytes)
+        return false;
+    *out = (struct verdict){.code = VERDICT_RECORD_TOO_LARGE, .rule = CONFIG_DECOMPRESSED};
+    (void)snprintf(out->detail, sizeof out->detail, "is %zu bytes decompressed; at most %" PRId64,
+                   size_bytes, limit_bytes);
+    return true;
+}
+
 /* Without a contract: is the batch whole, has each record of a compacted topic a key, and none a
- * time far ahead (Kafka's LogValidator; the others of its batch are refused with it, KIP-467). */
+ * time far ahead or too large a size (Kafka's LogValidator; the others of its batch are refused
+ * with it, KIP-467). */
 static void judge_structure(struct admit_job *job, const struct wire_batch *batch,
                             struct slice records)
 {
@@ -419,13 +448,15 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
     struct wire_record record;
     struct verdict verdict;
     struct err err = {0};
+    int64_t limit_bytes = decompressed_limit_bytes(job, batch);
     int more;
     wire_record_iter_init(&it, records, batch, true);
     while ((more = wire_record_next(&it, &record, &err)) == 1) {
         judge_time(job, wire_record_timestamp(batch, &record));
         if (job->refusals_n < ADMIT_REFUSALS_MAX &&
             (judge_is_masked(job, &record, &verdict) || judge_no_key(job, &record, &verdict) ||
-             judge_is_ahead(job, batch, &record, &verdict)))
+             judge_is_ahead(job, batch, &record, &verdict) ||
+             judge_is_too_large(&record, limit_bytes, &verdict)))
             admit_refuse(job, batch, &record, &verdict);
         else
             judge_partition(job, batch, &record);

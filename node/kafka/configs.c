@@ -59,6 +59,8 @@ static const char *config_in_force(const struct view *v, const struct view_topic
         return config_number(a, t->compaction.max_lag_ms);
     if (slice_eq_str(n, "delete.retention.ms"))
         return config_number(a, t->compaction.delete_retention_ms);
+    if (t->contract && slice_eq_str(n, CONFIG_DECOMPRESSED) && config_own_number(t, name) > 0)
+        return config_number(a, t->governed ? t->contract->record_limit_bytes : INT32_MAX);
     if (t->contract && slice_eq_str(n, "remote.storage.enable"))
         return t->tiering.on ? "true" : "false";
     if (t->contract && t->tiering.local_ms >= 0 && slice_eq_str(n, "local.retention.ms"))

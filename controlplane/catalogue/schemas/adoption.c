@@ -394,6 +394,8 @@ static void put_settings(const struct view *v, const struct adoption *of,
                                                                         : t->max_message_bytes;
     if (!has_setting(t, "max.message.bytes"))
         record = supplied(v, t->name, "limits.record", record);
+    if (config_decompressed_bytes(t) > 0 && config_decompressed_bytes(t) <= POLICY_RECORD_MAX_BYTES)
+        record = config_decompressed_bytes(t);
     json_name(w, "limits");
     json_begin_object(w);
     put_size(w, "record", record < most ? record : most);

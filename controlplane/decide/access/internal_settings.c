@@ -92,8 +92,6 @@ static const char *forbidden_setting(const struct completion *c)
     const struct view_topic now = settings_after(c), *old = c->old;
     const struct policy *limits = &c->limits;
     struct arena *a = &c->p->arena;
-    struct view_topic standard = {0};
-    config_defaults(&standard);
     int32_t min_insync = now.min_insync_replicas;
     if (old && !stated(c, "min.insync.replicas").value.p)
         min_insync = min_insync_unstated(old);
@@ -106,10 +104,9 @@ static const char *forbidden_setting(const struct completion *c)
             a, "%sretention.ms must be from 0 to %lld",
             now.cleanup == CLEANUP_COMPACT ? "cleanup.policy must be compact,delete, and " : "",
             (long long)limits->retention_max_ms);
-    /* As for a contract, the limit on records does not lower the default size of a batch. */
-    int64_t batch_bytes = max_i64(limits->record_limit_max_bytes + CONFIG_BATCH_OVERHEAD_BYTES,
-                                  (old ? old : &standard)->max_message_bytes);
-    if (limits->record_limit_max_bytes >= 0 && now.max_message_bytes > batch_bytes)
+    int64_t batch_bytes = max_i64(config_batch_max_bytes(limits->record_limit_max_bytes),
+                                  old ? old->max_message_bytes : 0);
+    if (now.max_message_bytes > batch_bytes)
         return arena_printf(a, "max.message.bytes must be at most %lld", (long long)batch_bytes);
     if (!old && c->r->topic.replicas < limits->replicas_min)
         return arena_printf(a, "the assignment must have at least %d replicas",

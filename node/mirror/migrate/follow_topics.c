@@ -88,7 +88,8 @@ static void follow_one(struct follow_topics *f, struct followed *t)
     r->link.replicas = run->gateway->config.default_replicas;
     memcpy(r->link.source_id, t->source->topic_id, sizeof r->link.source_id);
     if (!t->local || !t->local->contract || !t->local->link) /* a contract is checked once */
-        r->link.config_n = mirror_setting_changes(t->configs, t->local, &r->arena, &config);
+        r->link.config_n =
+            mirror_setting_changes(f->job.view, t->configs, t->local, &r->arena, &config);
     r->link.config = config;
     if (differs(t, &r->link)) {
         t->changed = task_ask_catalogue(&f->job.task, r);

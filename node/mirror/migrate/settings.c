@@ -70,7 +70,8 @@ struct view_config mirror_source_setting(const struct wire_describe_configs_resp
     return c;
 }
 
-size_t mirror_setting_changes(const struct wire_describe_configs_response_result *source,
+size_t mirror_setting_changes(const struct view *v,
+                              const struct wire_describe_configs_response_result *source,
                               const struct view_topic *local, struct arena *a,
                               struct view_config **out)
 {
@@ -84,6 +85,9 @@ size_t mirror_setting_changes(const struct wire_describe_configs_response_result
             (slice_to_int(c->value, INT32_MAX) > 1 || c->config_source == CONFIG_SOURCE_TOPIC))
             (*out)[n++] = (struct view_config){arena_copy(a, c->name), arena_copy(a, c->value)};
         if (!given.value.p || mirror_setting(given, a, &wanted, NULL) != SETTING_FOLLOWED)
+            continue;
+        if (slice_eq_str(wanted.name, CONFIG_DECOMPRESSED) &&
+            !view_allows(v, FEATURE_DECOMPRESSED_LIMIT)) /* it follows after the upgrade */
             continue;
         if (c->config_source != CONFIG_SOURCE_TOPIC && is_default(wanted))
             wanted.value = SLICE_NULL;

@@ -27,7 +27,8 @@ enum setting_treatment mirror_setting(struct view_config given, struct arena *a,
 /* The changes that give `local` the values that are in force at the source, also those that come
  * from its brokers' defaults. `local` is NULL for a new topic, which also gets min.insync.replicas.
  */
-size_t mirror_setting_changes(const struct wire_describe_configs_response_result *source,
+size_t mirror_setting_changes(const struct view *v,
+                              const struct wire_describe_configs_response_result *source,
                               const struct view_topic *local, struct arena *a,
                               struct view_config **out);
 

@@ -299,7 +299,7 @@ def test_adopt_command() -> None:
     with node.Node("--governance", "optional") as n:
         apply(n)
         assert create(n, "old.a", 2, retention_ms=3600000, max_message_bytes=2 << 20)[0] == 0
-        assert create(n, "old.a.b", cleanup_policy="compact", message_timestamp_type="LogAppendTime")[0] == 0
+        assert create(n, "old.a.b", cleanup_policy="compact", message_timestamp_type="LogAppendTime", max_decompressed_message_bytes=4096)[0] == 0
         assert create(n, "old.raw")[0] == 0
         first, second = register(n, "old.a-value", record(ID)), register(n, "old.a-value", record(ID, NOTE))
         key = register(n, "old.a-key", "\"int\"")
@@ -320,7 +320,7 @@ def test_adopt_command() -> None:
         writ(n, "apply", "-f", "-", stdin=printed.stdout)
         made = document(n, "old.a")
         assert (made["partitions"], made["retention"]["time"], made["limits"]["record"]) == (2, "1h", "2MiB"), made
-        assert document(n, "old.a.b")["timestamp"]["source"] == "append"
+        assert document(n, "old.a.b")["timestamp"]["source"] == "append" and document(n, "old.a.b")["limits"]["record"] == "4KiB"
         assert document(n, "old.waits")["value"]["format"] == "protobuf"
         for value in (first + b"\2", second + b"\2\0", None):
             assert send(n, "old.a", value, key + b"\2") == ""

@@ -154,7 +154,8 @@ def test_enforced_drafts_accept_the_valid_records():
 
 def test_drafts_keep_the_settings_the_levels_and_the_keys():
     settings = {"cleanup.policy": "compact", "delete.retention.ms": "604800000", "min.compaction.lag.ms": "3600000",
-                "max.compaction.lag.ms": "7200000", "min.cleanable.dirty.ratio": "0.1", "message.timestamp.after.max.ms": "86400000"}
+                "max.compaction.lag.ms": "7200000", "min.cleanable.dirty.ratio": "0.1", "message.timestamp.after.max.ms": "86400000",
+                "max.decompressed.message.bytes": "131072"}
     with tempfile.TemporaryDirectory() as directory, dev(root := pathlib.Path(directory)) as source:
         kinds = {"avro": ("AVRO", record("Key"), b"\6%03d"), "json": ("JSON", {"type": "integer"}, b"1%d"),
                  "protobuf": ("PROTOBUF", 'syntax = "proto3"; message Key { string id = 1; }', b"\0\n\2%02d")}
@@ -183,6 +184,7 @@ def test_drafts_keep_the_settings_the_levels_and_the_keys():
             for name in kinds:
                 found = target.call("GET", f"/v1/topics/{name}")["document"]
                 assert (found["key"]["format"], found["key"]["partitioner"]) == (name, "crc32"), found
+                assert found["limits"]["record"] == "128KiB", found
                 assert found["value"]["compatibility"] == ("FULL_TRANSITIVE" if name == "avro" else "BACKWARD"), found
         (drafts / "avro.yaml").write_text((drafts / "avro.yaml").read_text().replace("  delete_retention: 7d\n", ""))
         assert "replaces its settings delete.retention.ms=604800000" in source.writ("plan", "-f", drafts, "--accept", "moves-keys")

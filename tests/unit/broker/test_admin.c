@@ -593,6 +593,35 @@ static void test_time_far_ahead(void **state)
     world_free(w);
 }
 
+/* The record's 7 other bytes count too: attributes, two deltas, two lengths and a header count. */
+static void test_decompressed_limit(void **state)
+{
+    static const char name[] = "max.decompressed.message.bytes";
+    static const uint8_t zeros[994];
+    (void)state;
+    struct world *w = open_world(13);
+    uint64_t c = world_connect(w);
+    struct client_record record[2] = {{.value = {zeros, 993}}, {.value = {zeros, 994}}};
+    struct client_producer plain = CLIENT_PRODUCER_NONE, gzip = CLIENT_PRODUCER_NONE;
+    gzip.codec = WIRE_CODEC_GZIP;
+    client_create_topic(w, c, "a", 1);
+    assert_int_equal(alter(w, c, name, 0, "0"), WIRE_E_INVALID_CONFIG);
+    assert_int_equal(alter(w, c, name, 0, "1000"), 0);
+    assert_true(slice_eq_str(setting(w, c, "a", name)->value, "1000"));
+    struct client_outcome out = client_produce(w, c, "a", 0, &gzip, record, 2);
+    assert_int_equal(out.error, WIRE_E_INVALID_RECORD);
+    assert_int_equal(out.record_errors_n, 1);
+    assert_int_equal(out.record_error_index[0], 1);
+    assert_non_null(strstr(out.message, "1001 bytes decompressed; at most 1000"));
+    assert_int_equal(client_produce(w, c, "a", 0, &gzip, record + 1, 1).error,
+                     WIRE_E_INVALID_RECORD);
+    assert_int_equal(client_produce(w, c, "a", 0, &gzip, record, 1).error, 0);
+    assert_int_equal(client_produce(w, c, "a", 0, &plain, record, 2).error, 0);
+    assert_int_equal(alter(w, c, name, 1, NULL), 0);
+    assert_int_equal(client_produce(w, c, "a", 0, &gzip, record, 2).error, 0);
+    world_free(w);
+}
+
 static void test_delete_records(void **state)
 {
     (void)state;
@@ -760,6 +789,7 @@ int main(void)
         cmocka_unit_test(test_log_append_time),
         cmocka_unit_test(test_delete_records),
         cmocka_unit_test(test_time_far_ahead),
+        cmocka_unit_test(test_decompressed_limit),
         cmocka_unit_test(test_throttles),
         cmocka_unit_test(test_the_largest_timestamp_is_not_that_of_a_deleted_record),
         cmocka_unit_test(test_describe),

@@ -62,6 +62,8 @@ static void test_values_are_read_as_kafka_does(void **state)
         {"segment.ms", "3600000", "3600000"},
         {"flush.messages", "1", "1"},
         {"max.message.bytes", "104857600", "104857600"},
+        {"max.decompressed.message.bytes", "131072", "131072"},
+        {"errors.deadletterqueue.group.enable", "False", "false"},
         {"message.format.version", "2.8-IV1", "2.8-IV1"},
         {"message.downconversion.enable", "false", "false"},
         {"leader.replication.throttled.replicas", "0:1,1:2", ""},
@@ -92,6 +94,10 @@ static void test_values_are_read_as_kafka_does(void **state)
          "00000000000000000000000000000000000000000000000000000000000000 is not a number"},
         {"min.cleanable.dirty.ratio", "nan", "bad: min.cleanable.dirty.ratio=nan is not a number"},
         {"message.format.version", "latest", "bad: message.format.version=latest is not a version"},
+        {"errors.deadletterqueue.group.enable", "true",
+         "not here: errors.deadletterqueue.group.enable=true is not supported: a share group's "
+         "dead "
+         "letters go to TOPIC.dead.GROUP, as the contract of TOPIC says"},
         {"no.such", "1", "bad: unknown setting no.such"},
         {"Retention.ms", "1", "bad: unknown setting Retention.ms"},
         {"message.timestamp.before.max.ms", "1000",

@@ -588,6 +588,7 @@ static void test_any_settings_have_a_draft(void **state)
                                         "delete.retention.ms",
                                         "min.cleanable.dirty.ratio",
                                         "message.timestamp.after.max.ms",
+                                        "max.decompressed.message.bytes",
                                         "max.message.bytes"};
     static const char *const values[] = {"-1",      "0",          "1",
                                          "2000000", "2147483647", "9223372036854775807"};
