@@ -61,6 +61,7 @@ static void on_descriptions(struct api_ctx *x, struct api_pending *p, const stru
     struct connect_description all = merge_parts(x, part, n);
     struct json_writer w;
     all.copies = copies_of(x->view, p->name);
+    connect_lower_limit(&all.internal_batch_bytes, view_internal_batch_bytes(x->view, p->name));
     api_json(x, 200, &w);
     connect_write(&all, w.out);
 }

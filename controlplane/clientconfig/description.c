@@ -32,6 +32,12 @@ bool connect_security_eq(struct connect_security a, struct connect_security b)
     return a.tls == b.tls && a.certificates == b.certificates && a.mechanisms == b.mechanisms;
 }
 
+void connect_lower_limit(int64_t *limit_bytes, int64_t bytes)
+{
+    if (bytes > 0 && bytes < (*limit_bytes ? *limit_bytes : CONNECT_LARGE_BYTES))
+        *limit_bytes = bytes;
+}
+
 /* ---- Choosing a listener ---- */
 
 static bool accepts(const struct connect_listener *l, const struct connect_wish *wish)
@@ -155,6 +161,10 @@ void connect_write(const struct connect_description *d, struct bytes *out)
         json_member_bool(&w, "defaults_to_murmur2", true);
     if (d->copies)
         json_member_cstr(&w, "linked_topics", copies_names[d->copies]);
+    if (d->request_bytes)
+        json_member_int(&w, "request_bytes", d->request_bytes);
+    if (d->internal_batch_bytes)
+        json_member_int(&w, "internal_batch_bytes", d->internal_batch_bytes);
     json_name(&w, "missing");
     json_begin_array(&w);
     for (size_t i = 0; i < d->missing_n; i++)
@@ -265,6 +275,8 @@ static void read_members(const struct json_doc *doc, struct arena *a, struct con
     d->defaults_to_murmur2 = read_defaults_to_murmur2(doc);
     d->copies = (enum connect_copies)name_index(doc, json_find(doc, 0, "linked_topics"),
                                                 copies_names, CONNECT_COPIES_NONE);
+    d->request_bytes = read_number(doc, json_find(doc, 0, "request_bytes"));
+    d->internal_batch_bytes = read_number(doc, json_find(doc, 0, "internal_batch_bytes"));
     d->missing = room_for(doc, missing, sizeof *d->missing, a);
     JSON_EACH (item, doc, missing)
         d->missing[d->missing_n++] = read_number(doc, item);

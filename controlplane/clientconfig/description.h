@@ -91,7 +91,17 @@ struct connect_description {
      * for no particular topic can have it without moving keys. Only in a merged description. */
     bool defaults_to_murmur2;
     enum connect_copies copies;
+    /* Limits below CONNECT_LARGE_BYTES, or 0: on the records of one request, and on
+     * max.message.bytes of the user's internal topics. */
+    int64_t request_bytes, internal_batch_bytes;
 };
+
+/* A framework stops at a record that its producer refuses to send. With this limit, an oversized
+ * record reaches the broker, which can quarantine it. */
+enum { CONNECT_LARGE_BYTES = 10 << 20 };
+
+/* Lowers one of the description's limits to `bytes`, unless that is 0. */
+void connect_lower_limit(int64_t *limit_bytes, int64_t bytes);
 
 struct connect_description connect_empty(void);
 void connect_write(const struct connect_description *d, struct bytes *out);

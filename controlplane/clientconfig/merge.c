@@ -197,6 +197,7 @@ struct connect_description connect_merge(const struct view *v, const struct conn
             continue;
         add_listeners(&m, n);
         add_credentials(&m, n.own);
+        connect_lower_limit(&m.all.request_bytes, n.own->request_bytes);
     }
     for (size_t i = 0; i < v->nodes_n; i++) {
         struct merged_node n = node_at(v, i, part, parts_n);

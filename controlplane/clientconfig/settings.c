@@ -9,10 +9,6 @@
 #define SHORT_TIMEOUT_MS  "10000"
 #define SHORT_FETCH_BYTES "16777216"
 
-/* A framework stops at a record that its producer refuses to send. With this limit, an oversized
- * record reaches the broker, which can quarantine it. */
-#define FRAMEWORK_RECORD_BYTES "10485760"
-
 /* Omits a setting without a value. */
 static void set(struct connect_settings *s, const char *name, const char *value)
 {
@@ -209,6 +205,11 @@ static void set_java_registry(const struct connect_client *c, struct arena *a,
         set_java_stores(c, "schema.registry.", connect_registry_has_certificate(c), a, out);
 }
 
+static const char *large_size(int64_t limit_bytes, struct arena *a)
+{
+    return arena_printf(a, "%lld", (long long)(limit_bytes ? limit_bytes : CONNECT_LARGE_BYTES));
+}
+
 void connect_java_settings(const struct connect_client *c, unsigned parts, struct arena *a,
                            struct connect_settings *out)
 {
@@ -232,9 +233,9 @@ void connect_java_settings(const struct connect_client *c, unsigned parts, struc
     if (parts & CONNECT_PART_IDEMPOTENCE) /* without it, an invalid record fails its whole batch */
         set(out, "enable.idempotence", "true");
     if (parts & CONNECT_PART_LARGE_REQUESTS)
-        set(out, "max.request.size", FRAMEWORK_RECORD_BYTES);
+        set(out, "max.request.size", large_size(c->cluster->request_bytes, a));
     if (parts & CONNECT_PART_INTERNAL_TOPICS)
-        set(out, "max.message.bytes", FRAMEWORK_RECORD_BYTES);
+        set(out, "max.message.bytes", large_size(c->cluster->internal_batch_bytes, a));
 }
 
 /* ---- librdkafka ---- */

@@ -169,6 +169,8 @@ void connection_describe(void *node, struct bytes *out)
         d.scope = n->config.oauth_scope;
         d.token_endpoint = issuer.token_endpoint;
     }
+    /* An eighth of a request is left for its headers. */
+    connect_lower_limit(&d.request_bytes, n->config.request_max_bytes / 8 * 7);
     connect_write(&d, out);
     bytes_free(&root);
     arena_free(&a);

@@ -1,6 +1,7 @@
 #include "catalogue/access/internal_topics.h"
 
 #include "base/minmax.h"
+#include "catalogue/config.h"
 #include "catalogue/internal.h"
 #include "catalogue/view_defaults.h"
 #include "policy/access/ownership.h"
@@ -59,6 +60,32 @@ bool view_team_has_internal_topics(const struct view *v, struct slice team)
     char key[sizeof INTERNAL_TEAM_KEY + POLICY_NAME_MAX];
     (void)snprintf(key, sizeof key, INTERNAL_TEAM_KEY "%.*s", SLICE_FMT(team));
     return producer_by_key(v, slice_str(key)) != NULL;
+}
+
+static int64_t batch_bytes_under(const struct view *v, struct slice entry)
+{
+    struct slice prefix = slice_of(entry.p, entry.n - (entry.p[entry.n - 1] == '*'));
+    int64_t least = config_batch_max_bytes(
+        policy_resolve(v->policy, v->policies_n, prefix).record_limit_max_bytes);
+    for (size_t i = 0; i < v->policies_n; i++)
+        if (policy_grant_covers(entry, v->policy[i]->prefix))
+            least = min_i64(least, config_batch_max_bytes(v->policy[i]->record_limit_max_bytes));
+    return least;
+}
+
+int64_t view_internal_batch_bytes(const struct view *v, struct slice principal)
+{
+    const struct sorted *list = &full_of(v)->parts.documents->by_principal;
+    int64_t least = INT64_MAX;
+    bool lists_any = false;
+    for (size_t at = sorted_find(list, compare_key, &principal);
+         at < list->n && compare_key(sorted_at(list, at), &principal) == 0; at++) {
+        const struct leaf_principal *found = sorted_at(list, at);
+        for (size_t i = 0; i < found->producer->internal.n; i++)
+            least = min_i64(least, batch_bytes_under(v, found->producer->internal.item[i]));
+        lists_any |= found->producer->internal.n > 0;
+    }
+    return lists_any ? least : batch_bytes_under(v, SLICE_LIT("*"));
 }
 
 bool view_name_ungoverned(const struct view *v, struct slice topic_name)

@@ -26,4 +26,8 @@ static inline bool view_is_of_application(const struct view_topic *t)
 /* Does a Producer of the team list internal topics? */
 bool view_team_has_internal_topics(const struct view *v, struct slice team);
 
+/* The largest max.message.bytes that the Policies allow for all internal topics of the principal's
+ * Producers, or for every name if those list none. INT64_MAX: there is no limit. */
+int64_t view_internal_batch_bytes(const struct view *v, struct slice principal);
+
 #endif

@@ -44,7 +44,7 @@ SCHEMA = {"schema": '"string"'}
 
 @contextlib.contextmanager
 def shared() -> Iterator[tuple[MemberNode]]:
-    with MemberNode("--governance", "on", "--set", "group-initial-rebalance-delay=0ms") as n:
+    with MemberNode("--governance", "on", "--set", "group-initial-rebalance-delay=0ms", "--set", "request-max=8MiB") as n:
         set_up(n, "ada sam bob", admins("ada"), team("other", "bob"), grant("everything", "bob", role="owner", topics=["*"]))
         wait(lambda: send(n, "ada", "POST", "/subjects/ready/versions", SCHEMA)[0] == 200)
         yield (n,)
@@ -178,6 +178,25 @@ def test_quotas_and_personal_data(n: Any) -> None:
     assert not create(n, app, "crm.app-a") and "Quota" in create(n, app, "crm.app-b")
     listed = run(n, "sam", "personal", "list", "crm.people")
     assert "possibly in crm.app-a" in listed and listed.count("possibly") == 1, listed
+
+
+def test_the_settings_for_streams_are_within_the_limits(n: Any) -> None:
+    def settings(*options: str) -> dict[str, str]:
+        lines = run(n, "sam", "client-config", "streams", *options).splitlines()
+        return dict(line.split("=", 1) for line in lines if line.startswith(("topic.", "producer.max.")))
+
+    def create_with(name: str, size: int) -> str:
+        return error_of(n, app, "create_topics", NewTopic(name, 1, -1, config={"max.message.bytes": size}))
+
+    app, producer = found(n, "sized", limits={"record": "2MiB"})
+    apply(n, None, producer, policy("elsewhere.", limits={"record": "1KiB"}))
+    written = settings("--user", app)
+    assert written == {"producer.max.request.size": str(7 << 20), "topic.max.message.bytes": str((2 << 20) + 4096)}, written
+    assert not create_with("sized.app-a-changelog", int(written["topic.max.message.bytes"]))
+    assert "a Policy limits" in create_with("sized.app-b-changelog", int(written["topic.max.message.bytes"]) + 1)
+    assert settings()["topic.max.message.bytes"] == "1048588"  # for any application
+    apply(n, None, policy("sized.app-small", limits={"record": "1536KiB"}))
+    assert settings("--user", app)["topic.max.message.bytes"] == str((1536 << 10) + 4096)
 
 
 def test_backup_and_restore(n: Any) -> None:
