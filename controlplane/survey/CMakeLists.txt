@@ -1,6 +1,6 @@
 writ_room(NAME survey PURE
-  SOURCES analysis.c comparison.c contract.c contract_schema.c dates.c deviations.c directory.c foreign.c framed.c kinds.c
-    metadata.c page.c plain.c report.c series.c subject.c survey.c syntax.c writers.c
+  SOURCES analysis.c comparison.c contract.c contract_schema.c dates.c deviations.c directory.c foreign.c framed.c message_types.c
+    metadata.c page.c plain.c report.c outliers.c subject.c survey.c syntax.c writers.c
   USES base cel draft policy schema)
 
 add_executable(survey_codes codes_page.c)

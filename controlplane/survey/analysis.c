@@ -48,7 +48,7 @@ void analysis_count(struct analysis *x, enum survey_code code, const struct surv
 void analysis_locate(struct analysis *x, enum survey_code code)
 {
     struct survey_finding *f = &x->finding[code];
-    struct series series = {0};
+    struct outliers tally = {0};
     int64_t after_ms = 0, by_ms = 0;
     for (size_t i = 0; i < x->records_n && f->at_n < SURVEY_POSITIONS_MAX; i++)
         if (x->found[i] >> code & 1)
@@ -56,13 +56,13 @@ void analysis_locate(struct analysis *x, enum survey_code code)
                 (struct survey_position){x->record[i].partition, x->record[i].offset};
     for (size_t k = 0; k < x->records_n; k++) {
         size_t i = x->by_age[k];
-        if (series.odd_n == 0) {
+        if (tally.outliers_n == 0) {
             after_ms = by_ms;
             by_ms = x->record[i].timestamp_ms;
         }
-        series_add(&series, x->found[i] >> code & 1);
+        outliers_add(&tally, x->found[i] >> code & 1);
     }
-    if (survey_codes[code].level <= SURVEY_LEVEL_UNUSUAL && series_has_onset(&series) &&
+    if (survey_codes[code].level <= SURVEY_LEVEL_UNUSUAL && outliers_began_later(&tally) &&
         after_ms > 0) {
         f->began_after_ms = after_ms;
         f->began_by_ms = by_ms;

@@ -176,10 +176,10 @@ static void compare(struct comparison *c)
     }
     if (x->is_internal)
         return;
-    kinds_find(c);
+    message_types_find(c);
     deviations_find(c);
     if (x->types_n == 0)
-        x->finding[FOUND_TYPES].count = kinds_count(c);
+        x->finding[FOUND_TYPES].count = message_types_count(c);
 }
 
 void comparison_run(struct analysis *x)
@@ -188,7 +188,7 @@ void comparison_run(struct analysis *x)
     struct comparison c = {.x = x, .end = &c.root};
     struct json_doc schema = {0};
     c.record = arena_zalloc(&x->arena, x->records_n, sizeof *c.record);
-    c.kind = arena_zalloc(&x->arena, x->records_n, sizeof *c.kind);
+    c.message_type = arena_zalloc(&x->arena, x->records_n, sizeof *c.message_type);
     collect(&c);
     if (c.n > 0 && json_parse(&schema, bytes_slice(&x->inferred), &limits, NULL) == 0) {
         (void)place_new(&c, &schema, 0, "");

@@ -8,8 +8,9 @@
 #include "survey/internal.h"
 
 enum {
-    KINDS_MAX = 62,
-    KIND_FOREIGN = KINDS_MAX + 1, /* one of the types that nothing names, or of too many */
+    MESSAGE_TYPES_MAX = 62,
+    MESSAGE_TYPE_OTHER =
+        MESSAGE_TYPES_MAX + 1, /* one of the types that nothing names, or of too many */
     ATTRIBUTES_MAX = 64,
     RARE_NAMES_MAX = 256,
     TYPE_ABSENT = JSON_OBJECT + 1,
@@ -50,8 +51,8 @@ struct comparison {
     struct bytes text; /* an array of the values, the oldest first */
     struct json_doc doc;
     size_t n;
-    size_t *record; /* for each value */
-    uint8_t *kind;  /* likewise, its message type; 0: nothing tells it */
+    size_t *record;        /* for each value */
+    uint8_t *message_type; /* likewise, its message type; 0: nothing tells it */
     struct place *root, **end;
     size_t observations_n;
     struct map rare_names;               /* of members that are too rare to have a place */
@@ -60,17 +61,20 @@ struct comparison {
     size_t attributes_n;
 };
 
+#define OBSERVATION_EACH(o, p)                                                                     \
+    for (const struct observation *(o) = (p)->seen; (o) < (p)->seen + (p)->seen_n; (o)++)
+
 static inline bool observation_has(const struct observation *o, unsigned type)
 {
     return o->types >> type & 1;
 }
 
-/* ---- kinds.c ---- */
-void kinds_find(struct comparison *c); /* and the attributes */
+/* ---- message_types.c ---- */
+void message_types_find(struct comparison *c); /* and the attributes */
 /* The number of message types, or 0 unless they differ in their fields. */
-size_t kinds_count(const struct comparison *c);
+size_t message_types_count(const struct comparison *c);
 /* Does each object have several members that the other lacks, however their names are spelled? */
-bool kinds_are_unlike(const struct json_doc *doc, uint32_t object, uint32_t other);
+bool message_types_differ(const struct json_doc *doc, uint32_t object, uint32_t other);
 
 /* ---- deviations.c ---- */
 void deviations_find(struct comparison *c);

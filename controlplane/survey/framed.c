@@ -150,7 +150,7 @@ static bool names_schemas(const struct analysis *x, const struct profile *c)
     /* Headers alone prove nothing, because a stream processor may have forwarded them. */
     if (x->latest != NULL)
         return valid_n * 10 >= c->n || (c->named_n * 2 > c->n && !c->has_many_ids);
-    bool are_many = c->named_n * 2 > c->n || (valid_n >= SERIES_USUAL_MIN && c->header_n == 0);
+    bool are_many = c->named_n * 2 > c->n || (valid_n >= USUAL_RECORDS_MIN && c->header_n == 0);
     return are_many && valid_n * 10 >= c->n && valid_n * 2 > decoded_n;
 }
 
@@ -268,10 +268,10 @@ static void mark_invalid(struct analysis *x, size_t i, const struct reading *r,
 }
 
 /* Values without an ID are no fault if they are of another registry, or older than the IDs. Returns
- * the series of the others. */
-static struct series excuse_unnamed(struct analysis *x, const struct reading *reading)
+ * the others as outliers. */
+static struct outliers excuse_unnamed(struct analysis *x, const struct reading *reading)
 {
-    struct series unnamed = {0};
+    struct outliers unnamed = {0};
     for (size_t k = 0; k < x->records_n; k++) {
         size_t i = x->by_age[k];
         struct foreign_frame frame = foreign_frame_of(&x->record[i]);
@@ -280,9 +280,9 @@ static struct series excuse_unnamed(struct analysis *x, const struct reading *re
         if (reading[i].outcome == UNNAMED && frame.is_framed)
             analysis_skip(x, i, frame.reason);
         else
-            series_add(&unnamed, reading[i].outcome == UNNAMED);
+            outliers_add(&unnamed, reading[i].outcome == UNNAMED);
     }
-    bool is_history = series_is_history(&unnamed);
+    bool is_history = outliers_are_oldest(&unnamed);
     for (size_t i = 0; i < x->records_n && is_history; i++)
         if (x->record[i].value.n > 0 && reading[i].outcome == UNNAMED)
             analysis_skip(x, i, UNCHECKED_FORMER);
@@ -344,17 +344,17 @@ static bool compare_values(struct analysis *x, const struct profile *c,
 {
     bool is_json = c->json_n * 2 > c->named_n;
     bool is_certain = is_json || c->header_n * 2 > c->n;
-    struct series all = {0};
+    struct outliers all = {0};
     for (size_t k = 0; k < x->records_n; k++)
         if (x->record[x->by_age[k]].value.p != NULL)
-            series_add(&all, reading[x->by_age[k]].outcome == UNNAMED);
+            outliers_add(&all, reading[x->by_age[k]].outcome == UNNAMED);
     bool are_named =
-        c->named_n * 10 >= c->n * 9 || series_has_onset(&all) || series_is_history(&all);
+        c->named_n * 10 >= c->n * 9 || outliers_began_later(&all) || outliers_are_oldest(&all);
     if (x->is_internal || c->are_numbers ||
         (is_certain ? c->named_n * 2 <= c->n && !are_named : c->has_many_ids || !are_named))
         return false;
-    struct series unnamed = excuse_unnamed(x, reading);
-    bool reports_others = series_is_unusual(&unnamed) && (is_json || !c->has_one_size);
+    struct outliers unnamed = excuse_unnamed(x, reading);
+    bool reports_others = outliers_are_unusual(&unnamed) && (is_json || !c->has_one_size);
     size_t json_n = 0; /* also with a header */
     x->format = "unknown";
     for (size_t i = 0; i < x->records_n; i++) {

@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "schema/frame.h"
-#include "survey/series.h"
+#include "survey/outliers.h"
 #include "survey/survey.h"
 
 enum {

@@ -97,23 +97,24 @@ static void find_forms(struct forms *f)
     json_free(&doc);
 }
 
-/* The values whose form is among the bits of `odd`, among those that are neither null nor empty. */
-static struct series series_of(const struct forms *f, unsigned odd)
+/* The values whose form is among the bits of `unusual`, among those that are neither null nor
+ * empty. */
+static struct outliers outliers_of(const struct forms *f, unsigned unusual)
 {
-    struct series s = {0};
+    struct outliers s = {0};
     for (size_t k = 0; k < f->x->records_n; k++) {
         enum form form = f->of[f->x->by_age[k]].form;
         if (form > FORM_EMPTY)
-            series_add(&s, odd >> form & 1);
+            outliers_add(&s, unusual >> form & 1);
     }
     return s;
 }
 
 /* `others` are the values that do not begin like JSON. */
-static void examine_json(const struct forms *f, const struct series *others)
+static void examine_json(const struct forms *f, const struct outliers *others)
 {
     struct analysis *x = f->x;
-    bool is_history = series_is_history(others);
+    bool is_history = outliers_are_oldest(others);
     for (size_t i = 0; i < x->records_n; i++) {
         const struct value_form *v = &f->of[i];
         if (v->form == FORM_NULL || v->form == FORM_JSON || x->state[i] == RECORD_INVALID ||
@@ -124,7 +125,7 @@ static void examine_json(const struct forms *f, const struct series *others)
         } else if (v->form < FORM_TEXT || (v->fault != NULL && !is_history)) {
             analysis_mark(x, i, FOUND_UNDECODABLE);
             analysis_detail(x, FOUND_UNDECODABLE, v->fault);
-        } else if (is_history || others->n - others->odd_n < SERIES_USUAL_MIN) {
+        } else if (is_history || others->n - others->outliers_n < USUAL_RECORDS_MIN) {
             analysis_skip(x, i,
                           is_history             ? UNCHECKED_FORMER
                           : v->form == FORM_TEXT ? UNCHECKED_TEXT
@@ -143,12 +144,12 @@ static void examine_json(const struct forms *f, const struct series *others)
 static void examine_others(const struct forms *f)
 {
     struct analysis *x = f->x;
-    struct series binary = series_of(f, 1U << FORM_BINARY);
+    struct outliers binary = outliers_of(f, 1U << FORM_BINARY);
     size_t text_n = f->filled_n - f->n[FORM_CONTROLS] - f->n[FORM_BINARY];
-    bool reports_binary = f->n[FORM_CONTROLS] == 0 && series_is_unusual(&binary);
+    bool reports_binary = f->n[FORM_CONTROLS] == 0 && outliers_are_unusual(&binary);
     bool is_text = reports_binary || text_n * 10 >= f->filled_n * 9;
     /* A log can have lines of text between its JSON. */
-    bool has_json = f->n[FORM_JSON] >= SERIES_USUAL_MIN;
+    bool has_json = f->n[FORM_JSON] >= USUAL_RECORDS_MIN;
     x->format = f->n[FORM_NULL] == x->records_n ? "unknown" : is_text ? "text" : "bytes";
     for (size_t i = 0; i < x->records_n; i++) {
         enum form form = f->of[i].form;
@@ -169,19 +170,20 @@ static void examine_others(const struct forms *f)
 
 /* Values are JSON if most of them are or try to be, or if all were until some time. A value that
  * ends within its first name counts if others are whole. */
-static bool is_json(const struct forms *f, const struct series *others)
+static bool is_json(const struct forms *f, const struct outliers *others)
 {
-    size_t like_n = others->n - others->odd_n;
+    size_t like_n = others->n - others->outliers_n;
     for (size_t i = 0; i < f->x->records_n && f->n[FORM_JSON] > 0; i++)
         like_n += f->of[i].form >= FORM_TEXT && f->x->payload[i].p[0] == '{';
-    return like_n * 2 > f->filled_n || series_has_onset(others);
+    return like_n * 2 > f->filled_n || outliers_began_later(others);
 }
 
 void plain_examine_values(struct analysis *x)
 {
     struct forms f = {.x = x, .of = arena_zalloc(&x->arena, x->records_n + 1, sizeof *f.of)};
     find_forms(&f);
-    struct series others = series_of(&f, 1U << FORM_TEXT | 1U << FORM_CONTROLS | 1U << FORM_BINARY);
+    struct outliers others =
+        outliers_of(&f, 1U << FORM_TEXT | 1U << FORM_CONTROLS | 1U << FORM_BINARY);
     bool has_json = is_json(&f, &others);
     for (size_t i = 0; i < x->records_n && x->is_internal; i++)
         if (x->payload[i].p != NULL)

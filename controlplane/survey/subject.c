@@ -98,7 +98,7 @@ static bool validate_values(struct subject *s, bool *valid)
     }
     if (x->latest->source->format == SCHEMA_JSON)
         return valid_n > 0 || declares_most_members(x);
-    return valid_n * 2 > n || (valid_n >= SERIES_USUAL_MIN && valid_n * 4 >= n);
+    return valid_n * 2 > n || (valid_n >= USUAL_RECORDS_MIN && valid_n * 4 >= n);
 }
 
 void subject_examine_values(struct analysis *x)

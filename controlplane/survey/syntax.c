@@ -1,12 +1,13 @@
 /* Recognizes text that was meant as JSON, and says what is wrong with it. */
 #include "base/codec.h"
+#include "base/json_scan.h"
 #include "survey/internal.h"
 
 struct slice syntax_skip_space(struct slice text)
 {
-    while (text.n > 0 && text.p[0] != 0 && strchr(" \t\r\n", text.p[0]))
-        text = slice_from(text, 1);
-    return text;
+    if (text.n == 0)
+        return text;
+    return slice_from(text, (size_t)(json_skip_space(text.p, slice_end(text)) - text.p));
 }
 
 bool syntax_begins_like_json(struct slice text)

@@ -61,9 +61,9 @@ static bool is_foreign(struct comparison *c, uint32_t value)
 }
 
 /* Returns false if the field's words do not recur, so that it is something else. */
-static bool name_kinds(struct comparison *c, bool reads_fields)
+static bool name_message_types(struct comparison *c, bool reads_fields)
 {
-    struct map first = {0}; /* by a name's digest: the kind of the first value that has it */
+    struct map first = {0}; /* by a name's digest: the type of the first value that has it */
     size_t at = 0;
     JSON_EACH (value, &c->doc, 0) {
         struct slice header = type_in_header(&c->x->record[c->record[at]]);
@@ -71,16 +71,17 @@ static bool name_kinds(struct comparison *c, bool reads_fields)
         uint64_t digest = hash_bytes(field, hash_bytes(header, 0));
         const uint8_t *known = map_get(&first, slice_of(&digest, sizeof digest));
         if (header.p == NULL && field.p == NULL) {
-            c->kind[at] = is_foreign(c, value) ? KIND_FOREIGN : 0;
+            c->message_type[at] = is_foreign(c, value) ? MESSAGE_TYPE_OTHER : 0;
         } else if (known != NULL) {
-            c->kind[at] = *known;
+            c->message_type[at] = *known;
         } else {
-            c->kind[at] = first.n < KINDS_MAX ? (uint8_t)(first.n + 1) : KIND_FOREIGN;
-            map_put(&first, slice_of(&digest, sizeof digest), &c->kind[at]);
+            c->message_type[at] =
+                first.n < MESSAGE_TYPES_MAX ? (uint8_t)(first.n + 1) : MESSAGE_TYPE_OTHER;
+            map_put(&first, slice_of(&digest, sizeof digest), &c->message_type[at]);
         }
         at++;
     }
-    bool recur = first.n <= KINDS_MAX || first.n * LABEL_RECORDS_MIN <= c->n;
+    bool recur = first.n <= MESSAGE_TYPES_MAX || first.n * LABEL_RECORDS_MIN <= c->n;
     map_free(&first);
     return recur;
 }
@@ -98,7 +99,7 @@ static bool label_values(const struct comparison *c, struct attribute *a)
     const struct place *p = a->place;
     struct slice word[LABELS_MAX];
     size_t words_n = 0;
-    for (const struct observation *o = p->seen; o < p->seen + p->seen_n; o++) {
+    OBSERVATION_EACH (o, p) {
         if (o->types != 1U << JSON_STRING && o->types != 1U << JSON_TRUE &&
             o->types != 1U << JSON_NUMBER)
             continue;
@@ -116,11 +117,11 @@ static bool label_values(const struct comparison *c, struct attribute *a)
     return words_n > 1 && words_n * LABEL_RECORDS_MIN <= p->present_n;
 }
 
-void kinds_find(struct comparison *c)
+void message_types_find(struct comparison *c)
 {
     uint8_t *label = NULL;
-    if (!name_kinds(c, true))
-        (void)name_kinds(c, false);
+    if (!name_message_types(c, true))
+        (void)name_message_types(c, false);
     for (const struct place *p = c->root; p && c->attributes_n < ATTRIBUTES_MAX; p = p->following) {
         if (strstr(p->pointer, "/*") != NULL || p->present_n * 2 < c->n)
             continue;
@@ -133,19 +134,19 @@ void kinds_find(struct comparison *c)
     }
 }
 
-static uint64_t kinds_at(const struct comparison *c, const struct place *p)
+static uint64_t message_types_at(const struct comparison *c, const struct place *p)
 {
-    uint64_t kinds = 0;
-    for (const struct observation *o = p->seen; o < p->seen + p->seen_n; o++)
-        kinds |= (uint64_t)(o->types != 1U << TYPE_ABSENT) << c->kind[o->value];
-    return kinds;
+    uint64_t message_types = 0;
+    OBSERVATION_EACH (o, p)
+        message_types |= (uint64_t)(o->types != 1U << TYPE_ABSENT) << c->message_type[o->value];
+    return message_types;
 }
 
-size_t kinds_count(const struct comparison *c)
+size_t message_types_count(const struct comparison *c)
 {
-    uint64_t all = kinds_at(c, c->root);
+    uint64_t all = message_types_at(c, c->root);
     for (const struct place *p = c->root; p != NULL; p = p->following)
-        if (strstr(p->pointer, "/*") == NULL && kinds_at(c, p) != all)
+        if (strstr(p->pointer, "/*") == NULL && message_types_at(c, p) != all)
             return (size_t)__builtin_popcountll(all);
     return 0;
 }
@@ -160,7 +161,7 @@ static uint64_t digest_of_name(struct slice name)
     return digest;
 }
 
-bool kinds_are_unlike(const struct json_doc *doc, uint32_t object, uint32_t other)
+bool message_types_differ(const struct json_doc *doc, uint32_t object, uint32_t other)
 {
     uint64_t digest[UNLIKE_MEMBERS_MAX];
     size_t n = 0, shared_n = 0;
