@@ -174,6 +174,19 @@ static bool add_references(struct schemas *s, const struct source_schema *of, st
     return ok;
 }
 
+/* Does one list of the schema's rule set have an enabled rule that encrypts fields or values? */
+static bool has_encryption(const struct json_doc *doc, const char *list)
+{
+    JSON_EACH (rule, doc, json_find(doc, json_find(doc, 0, "ruleSet"), list)) {
+        uint32_t type = json_find(doc, rule, "type");
+        if (json_type(doc, json_find(doc, rule, "disabled")) != JSON_TRUE &&
+            (json_string_is(doc, type, SLICE_LIT("ENCRYPT")) ||
+             json_string_is(doc, type, SLICE_LIT("ENCRYPT_PAYLOAD"))))
+            return true;
+    }
+    return false;
+}
+
 static enum survey_lookup take_schema(struct schemas *s, const struct json_doc *doc,
                                       struct survey_schema *out)
 {
@@ -181,7 +194,6 @@ static enum survey_lookup take_schema(struct schemas *s, const struct json_doc *
     struct slice context = SLICE_LIT("");
     const char *why = read_schema(s, doc, &context, &schema);
     int64_t id = 0, version = 0;
-    uint32_t rules = json_get(doc, 0, "ruleSet");
     s->refs_n = 0;
     if (why != NULL)
         return note_unseen(s, arena_printf(&s->arena, "a schema is not usable, because %s", why));
@@ -195,9 +207,7 @@ static enum survey_lookup take_schema(struct schemas *s, const struct json_doc *
                                   .refs = s->ref,
                                   .refs_n = s->refs_n,
                                   .version = version <= INT32_MAX ? (int32_t)version : 0};
-    /* The types of such rules are ENCRYPT and ENCRYPT_PAYLOAD. */
-    out->is_encrypted = rules != JSON_NONE && memmem(json_raw(doc, rules).p, json_raw(doc, rules).n,
-                                                     "\"ENCRYPT", strlen("\"ENCRYPT")) != NULL;
+    out->is_encrypted = has_encryption(doc, "domainRules") || has_encryption(doc, "encodingRules");
     return SURVEY_SCHEMA_FOUND;
 }
 

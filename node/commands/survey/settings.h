@@ -18,8 +18,9 @@ struct token_source {
     struct tls_settings tls; /* of the issuer */
     /* Kept by token_get. */
     struct slice current;
-    int64_t renew_ms; /* Unix time */
-    struct err failure;
+    int64_t renew_ms, expires_ms; /* Unix times */
+    int64_t delay_ms;             /* after the last attempt, if that has failed */
+    struct err failure;           /* of that attempt */
 };
 
 struct survey_settings {

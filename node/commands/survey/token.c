@@ -1,6 +1,7 @@
 #include "commands/survey/token.h"
 
 #include "apiclient/answer.h"
+#include "base/backoff.h"
 #include "base/base64.h"
 #include "base/codec.h"
 #include "base/uri_parts.h"
@@ -9,7 +10,12 @@
 #include "os/clock.h"
 #include "os/files.h"
 
-enum { TOKEN_MAX_BYTES = 64 << 10, UNKNOWN_LIFE_MS = 60000 };
+enum {
+    TOKEN_MAX_BYTES = 64 << 10,
+    UNKNOWN_LIFE_MS = 60000,
+    RETRY_FIRST_MS = 1000,
+    RETRY_MAX_MS = 30000,
+};
 
 /* The client credentials grant (RFC 6749 section 4.4). */
 static int request_token(const struct token_source *t, struct survey_settings *s,
@@ -34,7 +40,10 @@ static int request_token(const struct token_source *t, struct survey_settings *s
     rc = https_call(issuer.server, "POST", path.n > 0 ? (const char *)path.p : "/",
                     bytes_slice(&fields), slice_from(bytes_slice(&form), 1), TOKEN_MAX_BYTES,
                     &status, response, err);
-    if (rc == 0 && status != 200)
+    if (rc == 0 && (status >= 500 || status == 408 || status == 429))
+        rc =
+            err_set(err, ERR_UNAVAILABLE, "%s responds with %d", https_host(issuer.server), status);
+    else if (rc == 0 && status != 200)
         rc = err_set(err, ERR_DENIED,
                      "%s responds with %d; check the client's credentials and the scope",
                      https_host(issuer.server), status);
@@ -58,30 +67,37 @@ static int read_token_text(const struct token_source *t, struct survey_settings 
     return request_token(t, s, text, err);
 }
 
-/* A token is renewed after half of its life, so none expires during a long survey. */
-static void renew_token(struct token_source *t, struct survey_settings *s, int64_t now_ms)
+/* A token is renewed after half of its life, which leaves time for further attempts. */
+static void renew_token(struct token_source *t, struct survey_settings *s)
 {
     struct bytes text = {0};
     struct err err;
     int rc = read_token_text(t, s, &text, &err);
+    int64_t now_ms = clock_now_ms();
     struct bearer got = bearer_parse(arena_copy(&s->arena, bytes_slice(&text)), now_ms, &s->arena);
     bytes_free(&text);
     if (rc == 0 && got.token.n == 0)
-        rc = err_set(&err, ERR_DENIED, "it gives neither a token nor JSON with an access_token");
-    if (rc != 0)
+        rc = err_set(&err, ERR_INVALID, "it gives neither a token nor JSON with an access_token");
+    if (rc != 0) {
         (void)err_set(&t->failure, ERR_DENIED, "%s: %s", t->setting, err.msg);
+        t->delay_ms = backoff_next_ms(t->delay_ms, RETRY_FIRST_MS, RETRY_MAX_MS);
+        t->renew_ms = rc == ERR_DENIED ? INT64_MAX : now_ms + t->delay_ms;
+        return;
+    }
+    bool has_expiry = got.expires_ms > now_ms;
     t->current = got.token;
-    t->renew_ms =
-        now_ms + (got.expires_ms > now_ms ? got.expires_ms - now_ms : UNKNOWN_LIFE_MS) / 2;
+    t->expires_ms = has_expiry ? got.expires_ms : INT64_MAX;
+    t->renew_ms = now_ms + (has_expiry ? got.expires_ms - now_ms : UNKNOWN_LIFE_MS) / 2;
+    t->delay_ms = 0;
 }
 
 int token_get(struct token_source *t, struct survey_settings *s, struct slice *out, struct err *err)
 {
-    int64_t now_ms = clock_now_ms();
-    if (t->setting != NULL && t->failure.code == 0 && now_ms >= t->renew_ms)
-        renew_token(t, s, now_ms);
+    if (t->setting != NULL && clock_now_ms() >= t->renew_ms)
+        renew_token(t, s);
     *out = t->current;
-    if (t->failure.code != 0)
-        *err = t->failure;
-    return (int)t->failure.code;
+    if (t->delay_ms == 0 || clock_now_ms() < t->expires_ms)
+        return 0;
+    *err = t->failure;
+    return ERR_DENIED;
 }
