@@ -388,7 +388,7 @@ groups:
         expr: sum by (job, team, service, topic) (writ_replies_overdue) > 0
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.service }} of the team {{ $labels.team }} has not answered {{ $value }} records of {{ $labels.topic }} in time"}
+        annotations: {summary: "{{ $labels.service }} of the team {{ $labels.team }} has not sent {{ $value }} replies to {{ $labels.topic }} in time"}
       - alert: RepliesNotChecked
         expr: min by (job, team, service, topic) (writ_replies_checking) == 0
         for: 10m

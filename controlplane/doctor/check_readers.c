@@ -57,7 +57,7 @@ void check_stopped_replies(struct examination *e)
 void check_overdue_replies(struct examination *e)
 {
     struct total {
-        long long records;
+        long long replies;
         size_t entry;
     };
     struct map totals = {0};
@@ -73,10 +73,10 @@ void check_overdue_replies(struct examination *e)
             (void)map_put(&totals, key, t);
             entry_add(e, slice_str(service), slice_str(cause), "%s", "")->topic = slice_str(topic);
         }
-        t->records += reported_int(&r, "records");
-        e->entry[t->entry].detail = arena_printf(e->arena, "%lld %s of %s %s %s", t->records,
-                                                 t->records == 1 ? "record" : "records", topic,
-                                                 t->records == 1 ? "is" : "are", state);
+        t->replies += reported_int(&r, "replies");
+        e->entry[t->entry].detail = arena_printf(e->arena, "%lld %s to %s %s %s", t->replies,
+                                                 t->replies == 1 ? "reply" : "replies", topic,
+                                                 t->replies == 1 ? "is" : "are", state);
     }
     map_free(&totals);
 }

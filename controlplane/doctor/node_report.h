@@ -6,7 +6,7 @@
  *   "expiries"   [{"kind", "name", "end_ms"}]
  *   "limits"     [{"name", "used", "most", "is_near", "is_soon", "left_ms", "observed_ms"}]
  *   "full_limits"   [{"name", "most", "holder", "team", "held"}]: each with its largest holder
- *   "unanswered"    [{"service", "team", "topic", "state", "records"}]: overdue or unknown replies
+ *   "unanswered"    [{"service", "team", "topic", "state", "replies"}]: overdue or unknown ones
  *   "largest_team"  the one with the most bytes on the node's disk
  *   "flows"      the flows that the checks need, encoded (flows/encoding.h), in base64url
  *   "has_more_flows"

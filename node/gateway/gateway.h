@@ -8,6 +8,7 @@
 #include "admin/link_question.h"
 #include "admin/relayed_client.h"
 #include "auditstore/ledger.h"
+#include "base/json.h"
 #include "base/metrics.h"
 #include "events/loop/config.h"
 #include "events/loop/limits.h"
@@ -81,6 +82,8 @@ void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
 void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q);
 void gateway_link_metrics(struct gateway_threads *g, struct metric_set *out);
 void gateway_reply_metrics(struct gateway_threads *g, struct metric_set *out);
+/* Writes the member "unanswered" of the node's report and status, unless it is empty. */
+void gateway_put_unanswered(struct gateway_threads *g, struct json_writer *w);
 void gateway_link_alarms(struct gateway_threads *g, struct alarms *out);
 
 #endif

@@ -44,40 +44,6 @@ static size_t list_listeners(const struct node *n, struct arena *a,
     return count;
 }
 
-static void put_unanswered(const struct metric_reader *r, const char *state, struct json_writer *w)
-{
-    json_begin_object(w);
-    for (size_t i = 0; i < r->labels_n; i++)
-        json_member_string(w, r->metric.label[i], r->label[i]);
-    json_member_cstr(w, "state", state);
-    json_member_int(w, "records", (int64_t)r->value);
-    json_end_object(w);
-}
-
-void report_unanswered(const struct node *n, struct json_writer *w)
-{
-    struct metric_set set = {0};
-    size_t written_n = 0;
-    gateway_reply_metrics(n->events_http.gateway, &set);
-    for (struct metric_reader r = {.set = &set}; metric_next(&r);) {
-        const char *state = strcmp(r.metric.name, "writ_replies_overdue") == 0   ? "overdue"
-                            : strcmp(r.metric.name, "writ_replies_unknown") == 0 ? "unknown"
-                                                                                 : NULL;
-        while (metric_next_sample(&r)) {
-            if (state == NULL || r.value == 0)
-                continue;
-            if (written_n++ == 0) {
-                json_name(w, "unanswered");
-                json_begin_array(w);
-            }
-            put_unanswered(&r, state, w);
-        }
-    }
-    if (written_n > 0)
-        json_end_array(w);
-    metric_set_free(&set);
-}
-
 void report_node(void *node, struct json_writer *w)
 {
     struct node *n = node;
@@ -97,7 +63,7 @@ void report_node(void *node, struct json_writer *w)
     json_begin_array(w);
     expiries_visit(n, node_report_expiry, w);
     json_end_array(w);
-    report_unanswered(n, w);
+    gateway_put_unanswered(n->events_http.gateway, w);
     arena_free(&a);
 }
 

@@ -9,7 +9,5 @@ struct node;
 
 void report_node(void *node, struct json_writer *w);           /* admin_hooks.report */
 void report_usage(void *node, struct usage out[USAGE_LIMITS]); /* admin_hooks.usage */
-/* Writes the member "unanswered" of that report and of the node's status, unless it is empty. */
-void report_unanswered(const struct node *n, struct json_writer *w);
 
 #endif

@@ -4,7 +4,6 @@
 #include "main/listeners.h"
 #include "main/node.h"
 #include "main/observe.h"
-#include "main/report.h"
 #include "main/status_parts.h"
 
 #include "alarm/table.h"
@@ -441,7 +440,7 @@ static void put_findings(struct json_writer *w, struct node *n, const struct con
     alarms_write_texts(&all, "alarms", w);
     alarms_write_named(&all, "named_alarms", n->folder.node_id, w);
     status_waiting_write(&n->waiting, view, thread_wall_ms(), w);
-    report_unanswered(n, w);
+    gateway_put_unanswered(n->events_http.gateway, w);
     size_t more = status_health_quarantines(n, w);
     omissions_add(&all.omitted, OMITTED_EXACTLY, "quarantines", slice_str(node), more);
     omissions_write(&all.omitted, w);

@@ -1,6 +1,7 @@
 #include "replies/replies.h"
 
 #include "base/check.h"
+#include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "events/loop/loop.h"
@@ -186,7 +187,32 @@ static void add_times(const struct metric_rows *all, struct metric_set *out)
     }
 }
 
-void replies_metrics(struct gateway *g, struct metric_set *out)
+static void put_unanswered(const struct metric_rows *all, struct bytes *out)
+{
+    struct json_writer w;
+    size_t written_n = 0;
+    json_writer_init(&w, out);
+    for (enum series series = SERIES_OVERDUE; series <= SERIES_UNKNOWN; series++) {
+        for (size_t i = 0; i < all->n; i++) {
+            const struct metric_row *row = &all->item[i];
+            if (row->lacks_counts || row->value[series] == 0)
+                continue;
+            if (written_n++ == 0)
+                json_begin_array(&w);
+            json_begin_object(&w);
+            json_member_string(&w, "service", row->label[0]);
+            json_member_string(&w, "team", row->label[1]);
+            json_member_string(&w, "topic", row->label[2]);
+            json_member_cstr(&w, "state", series == SERIES_OVERDUE ? "overdue" : "unknown");
+            json_member_int(&w, "replies", row->value[series]);
+            json_end_object(&w);
+        }
+    }
+    if (written_n > 0)
+        json_end_array(&w);
+}
+
+void replies_report(struct gateway *g, struct metric_set *out, struct bytes *unanswered)
 {
     const struct replies *s = current_replies(g);
     const struct view *v = gateway_view(g);
@@ -200,5 +226,6 @@ void replies_metrics(struct gateway *g, struct metric_set *out)
     if (all.n > 0) {
 #include "replies/metrics.def"
     }
+    put_unanswered(&all, unanswered);
     mem_free(all.item);
 }

@@ -12,7 +12,9 @@ struct gateway;
 void replies_start(struct gateway *g);
 void replies_query(struct gateway *g, const struct overdue_query *q);
 void replies_reset(struct gateway *g); /* as gateway_reset_relations */
-void replies_metrics(struct gateway *g, struct metric_set *out);
+/* Appends the metrics, and unless it is empty, the JSON array "unanswered" of doctor/node_report.h.
+ */
+void replies_report(struct gateway *g, struct metric_set *out, struct bytes *unanswered);
 void replies_stop(struct gateway *g);
 bool replies_are_stopped(struct gateway *g); /* and all queries have been answered */
 

@@ -9,9 +9,9 @@ static void print_unanswered(const struct json_doc *doc, uint32_t item, struct a
     const char *service = json_get_cstr(doc, item, "service", a);
     bool is_overdue = strcmp(json_get_cstr(doc, item, "state", a), "overdue") == 0;
     int64_t n = 0;
-    (void)json_int64(doc, json_get(doc, item, "records"), &n);
-    table_note("%s %s answered %lld %s of %s in time (writ overdue %s)", service,
-               is_overdue ? "has not" : "may not have", (long long)n, n == 1 ? "record" : "records",
+    (void)json_int64(doc, json_get(doc, item, "replies"), &n);
+    table_note("%s %s sent %lld %s to %s in time (writ overdue %s)", service,
+               is_overdue ? "has not" : "may not have", (long long)n, n == 1 ? "reply" : "replies",
                json_get_cstr(doc, item, "topic", a), service);
 }
 

@@ -128,9 +128,9 @@ static void print_total(const struct cli *c, const struct collected *all, int64_
         (void)puts(list->complete && list->relations.n > 0 ? "No record is overdue."
                                                            : "No record is known to be overdue.");
     else if (all->items_n == 0)
-        (void)printf("%lld %s overdue.\n", n, n == 1 ? "record is" : "records are");
+        (void)printf("%lld %s overdue.\n", n, n == 1 ? "reply is" : "replies are");
     else if (all->items_n < n)
-        (void)printf("%lld of %lld overdue records are shown.%s\n", (long long)all->items_n, n,
+        (void)printf("%lld of %lld overdue replies are shown.%s\n", (long long)all->items_n, n,
                      all->items_n >= limit ? " Raise --limit to see more." : "");
 }
 

@@ -204,7 +204,7 @@ def test_replies() -> set[str]:
         declare(n, topic("orders"), topic("paid"), {"kind": "Team", "name": "payments"}, billing)
         p.scrape()
         p.fire("RepliesOverdue", by=lambda: n.produce("orders", ["v"], "-k", "o-1"))
-        assert p.alarms()["RepliesOverdue"].startswith("billing of the team payments has not answered 1 records of orders"), p.alarms()
+        assert p.alarms()["RepliesOverdue"].startswith("billing of the team payments has not sent 1 replies to orders"), p.alarms()
         n.produce("paid", ["v"], "-k", "o-1")
         p.end("RepliesOverdue")
         p.fire("RepliesNotChecked", by=lambda: writ(n, "access", "on", "--accept", "no-administrator"))

@@ -131,7 +131,7 @@ def test_records_that_cannot_be_decoded_are_unknown() -> None:
         for _ in range(2):
             body = all_due(n)
             assert (ids(body), body["overdue"], body["unknown"], body["without_id"]) == ([], 0, 2, 0), body
-            wait(lambda: f"billing may not have answered 2 records of {ORDERS}" in writ(n, "status"))
+            wait(lambda: f"billing may not have sent 2 replies to {ORDERS}" in writ(n, "status"))
             n.kill()
             n.start()
 
@@ -187,8 +187,8 @@ def test_metrics_status_and_findings() -> None:
         wanted = {"writ_replies_checking": 1, "writ_replies_overdue": 1, "writ_replies_pending": 0, "writ_replies_unknown": 0,
                   "writ_replies_without_id_total": 1, "writ_reply_seconds_count": 1}
         wait(lambda: series(n) == wanted, seen=lambda: series(n))
-        assert f"billing has not answered 1 record of {ORDERS} in time (writ overdue billing)" in writ(n, "status")
-        assert overdue_findings(n) == [("billing", f"1 record of {ORDERS} is overdue")], overdue_findings(n)
+        assert f"billing has not sent 1 reply to {ORDERS} in time (writ overdue billing)" in writ(n, "status")
+        assert overdue_findings(n) == [("billing", f"1 reply to {ORDERS} is overdue")], overdue_findings(n)
         send(n, PAYMENTS, "unpaid")
         wait(lambda: series(n)["writ_replies_overdue"] == 0, seen=lambda: series(n))
         assert "billing" not in writ(n, "status") and not overdue_findings(n)

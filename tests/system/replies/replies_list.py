@@ -130,7 +130,7 @@ def test_overdue_records_are_redriven(n: MemberNode) -> None:
         s.commit(s.to, 4 + len(ids))
         s.listed()
         early = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
-        assert early.stdout.startswith("0 records") and f"{5 + len(ids)} unanswered records are not due yet" in early.stderr, early
+        assert early.stdout.startswith("0 records") and f"{5 + len(ids)} replies are not due yet" in early.stderr, early
         s.declare(within="1s")
         wait(lambda: counts("--dry-run") == (1 + len(ids), 1), seen=lambda: redrive("--dry-run"))
         strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"enum": ["o-7", "invalid"]}}}}}
@@ -310,7 +310,7 @@ def test_the_team_dismisses_a_record(n: MemberNode) -> None:
     with Service(n, "late", replies=[{"to": "shop.late", "with": ["pay.late"], "id": "/id", "within": "1s"}], groups=[]) as s:
         s.ask("a", "b", "c")
         assert s.write(s.to, {}) == 0
-        wait(lambda: "1 of 3 overdue records" in writ(n, "overdue", "late", "--limit", "1", by=user("bob")))
+        wait(lambda: "1 of 3 overdue replies" in writ(n, "overdue", "late", "--limit", "1", by=user("bob")))
         dismiss = ("overdue", "late", "--reason", "refunded", "--dismiss")
         writ(n, *dismiss, "shop.late/0@0", by=user("mia"), code=1)
         writ(n, *dismiss, "shop.late/0@0", by=user("bob"))

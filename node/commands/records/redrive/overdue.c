@@ -31,7 +31,7 @@ struct overdue_redrive {
     bool is_unvalidated; /* by a dry run */
     uint64_t sent, refused;
     uint64_t gone;      /* listed, but no longer in the topic */
-    int64_t not_due;    /* unanswered records, as of the last page */
+    int64_t not_due;    /* missing replies, as of the last page */
     bool lacks_records; /* a page has left out overdue records that could not be read */
     struct err refusal; /* the first */
     struct wire_batch_builder copies;
@@ -346,8 +346,8 @@ static void print_result(const struct overdue_redrive *r)
             "may not redrive to it\n",
             SLICE_FMT(r->retry_topic));
     if (r->sent + r->refused == 0 && r->not_due > 0)
-        (void)fprintf(stderr, "note: %" PRId64 " unanswered record%s not due yet\n", r->not_due,
-                      r->not_due == 1 ? " is" : "s are");
+        (void)fprintf(stderr, "note: %" PRId64 " %s not due yet\n", r->not_due,
+                      r->not_due == 1 ? "reply is" : "replies are");
 }
 
 static int open_topic(struct overdue_redrive *r, struct err *err)
