@@ -157,6 +157,7 @@ struct api_config {
     bool has_issuer;            /* the console offers single sign-on */
     const char *cluster_name;   /* borrowed; NULL or empty: none */
     const char *access_contact; /* likewise */
+    int64_t idempotency_window_ms;
     int32_t node_id;
     access_function *allows; /* who may do what; NULL: view_permits_api */
     /* Locks or unlocks the only state that lookups share with other calls. NULL: one thread runs

@@ -543,6 +543,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
                              .metrics_login = config->metrics_login,
                              .cluster_name = config->cluster_name,
                              .access_contact = config->access_contact,
+                             .idempotency_window_ms = config->idempotency_window_ms,
                              .has_issuer = config->hooks.issuer != NULL,
                              .set_locked = set_locked,
                              .set_locked_arg = &a->lookup_lock};

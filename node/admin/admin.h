@@ -70,6 +70,7 @@ struct admin_config {
     struct tracer *tracer;
     struct admin_hooks hooks;
     const char *cluster_name, *access_contact; /* borrowed; may be NULL */
+    int64_t idempotency_window_ms;             /* for the console */
     bool metrics_login;
     /* A starting node passes through old views. Clients get 503 until admin_set_registered, but at
      * most this long after the first view, so that a node without a majority can be read. */

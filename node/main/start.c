@@ -601,6 +601,7 @@ static int start_admin(struct node *n, struct err *err)
         .tracer = n->tracer,
         .cluster_name = n->config.cluster_name,
         .access_contact = n->config.access_contact,
+        .idempotency_window_ms = n->config.idempotency_window_ms,
         .metrics_login = n->config.metrics_login,
         .catch_up_ms = 5000,
         .hooks = {.arg = n,

@@ -118,6 +118,7 @@ static void describe(struct api_ctx *x, int status, const struct renewal *r, int
     json_end_array(&w);
     json_member_text(&w, "cluster_id", x->view->cluster_id);
     json_member_cstr(&w, "cluster_name", name && *name ? name : NULL);
+    json_member_int(&w, "idempotency_window_ms", x->api->config.idempotency_window_ms);
     if (x->view->development)
         json_member_bool(&w, "development", true);
     if (r && entered && *r->name)

@@ -339,6 +339,7 @@ def test_members_see_the_failed_logins_of_their_team(n: Any) -> None:
     for query in "action=login", "principal=team/mill/*", "action=login&principal=team/*", "action=login&principal=team/mill*":
         assert failures("sam", query) == 403, query
     assert [send(n, who, "GET", "/v1/session")[1]["sees_all"] for who in (None, "sam")] == [True, False]
+    assert send(n, "sam", "GET", "/v1/session")[1]["idempotency_window_ms"] == 900_000
 
 
 def test_a_denied_topic(n: Any) -> None:

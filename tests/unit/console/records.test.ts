@@ -172,10 +172,10 @@ test("a record in doubt keeps its key, and a repeat is called safe only while it
   const doubts = [firstAttempt("a", 0), firstAttempt("b", 0)];
   assert.notEqual(doubts[0]?.key, firstAttempt("a", 0).key);
   assert.equal(doubtAbout(doubts, "b"), doubts[1]);
-  assert.match(doubtAdvice(doubts, "a", 1000) ?? "", /does not store it twice/);
-  assert.match(doubtAdvice(doubts, "c", 1000) ?? "", /separate record/);
-  assert.match(doubtAdvice(doubts, "a", 900_000) ?? "", /look for it/);
-  assert.equal(doubtAdvice([], "a", 0), undefined);
+  assert.match(doubtAdvice(doubts, "a", 1000, 120_000) ?? "", /Within 2 min.*does not store it twice/);
+  assert.match(doubtAdvice(doubts, "c", 1000, 120_000) ?? "", /separate record/);
+  assert.match(doubtAdvice(doubts, "a", 120_000, 120_000) ?? "", /look for it/);
+  assert.equal(doubtAdvice([], "a", 0, 120_000), undefined);
 });
 
 test("a writer's Producer has a valid name of its own, and one topic", () => {

@@ -20,6 +20,8 @@ export interface Session {
   methods: ("token" | "password" | "oidc")[];
   cluster_id: string;
   cluster_name: string | null;
+  /** How long the node recognizes a record that is sent again. */
+  idempotency_window_ms: number;
   /** The person's name at the issuer. */
   name?: string;
   /** Absent if the session cannot be renewed. */

@@ -85,7 +85,8 @@ function useSending(topic: string, record: object | undefined, onStored: (outcom
       throw error;
     }
   });
-  const doubt = action.busy || action.result ? undefined : doubtAdvice(doubts, body, Date.now());
+  const windowMs = useSession()?.idempotency_window_ms ?? 0;
+  const doubt = action.busy || action.result ? undefined : doubtAdvice(doubts, body, Date.now(), windowMs);
   return { ...action, send: () => body && void action.run(body), doubt };
 }
 

@@ -1,8 +1,7 @@
 // Makes sending safe to repeat: all attempts to send one record have the same Idempotency-Key.
 import { digest } from "../../lib/digest";
+import { duration } from "../../lib/format";
 
-/** The default of the setting idempotency-window. */
-const WINDOW_MS = 15 * 60_000;
 const DOUBTS_MAX = 20;
 
 /** A record that may or may not be stored. */
@@ -28,12 +27,17 @@ export function without(doubts: readonly Doubt[], attempt: Doubt): Doubt[] {
 }
 
 /** What to say before this body is sent, if an earlier attempt may have stored a record. */
-export function doubtAdvice(doubts: readonly Doubt[], body: string | undefined, now: number): string | undefined {
-  const isRecent = ({ since }: Doubt) => now - since < WINDOW_MS;
+export function doubtAdvice(
+  doubts: readonly Doubt[],
+  body: string | undefined,
+  now: number,
+  windowMs: number,
+): string | undefined {
+  const isRecent = ({ since }: Doubt) => now - since < windowMs;
   if (body === undefined) return doubts.some(isRecent) ? "Look for it, or send it again unchanged." : undefined;
   const own = doubtAbout(doubts, body);
   if (!own) return doubts.some(isRecent) ? "This one differs from it, and would be a separate record." : undefined;
   return isRecent(own)
-    ? "Send it again to find out. Within 15 minutes, that does not store it twice."
+    ? `Send it again to find out. Within ${duration(windowMs / 1000)}, that does not store it twice.`
     : "A repeat may no longer be recognized, so look for it before you send it again.";
 }
