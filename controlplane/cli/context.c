@@ -2,6 +2,7 @@
 #include "base/text_encoding.h"
 #include "os/files.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -187,21 +188,21 @@ static int context_file(struct client_target *t, const char *path)
 }
 
 /* The directory of writ dev has that of its node inside. */
-static const char *node_directory(const char *given, char inner[4096])
+static const char *node_directory(const char *given, char inner[PATH_MAX])
 {
-    (void)snprintf(inner, 4096, "%s/node.json", given);
+    (void)snprintf(inner, PATH_MAX, "%s/node.json", given);
     if (access(inner, F_OK) == 0)
         return given;
-    (void)snprintf(inner, 4096, "%s/node/node.json", given);
+    (void)snprintf(inner, PATH_MAX, "%s/node/node.json", given);
     if (access(inner, F_OK) != 0)
         return given;
-    (void)snprintf(inner, 4096, "%s/node", given);
+    (void)snprintf(inner, PATH_MAX, "%s/node", given);
     return inner;
 }
 
 static int data_folder(struct client_target *t, const char *given)
 {
-    char path[4096 + sizeof "/token"], inner[4096];
+    char path[PATH_MAX + sizeof "/token"], inner[PATH_MAX];
     const char *folder = node_directory(given, inner);
     struct bytes status = {0};
     struct err err;
