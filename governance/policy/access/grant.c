@@ -13,7 +13,7 @@
 static const struct field_choice roles[] = {
     {"administrator", ACCESS_ROLE_ADMINISTRATOR, true, "everything"},
     {"operator", ACCESS_ROLE_OPERATOR, true,
-     "manages nodes and quotas, and can view everything else"},
+     "manages nodes and quotas, and can view everything except users and tokens"},
     {"owner", ACCESS_ROLE_OWNER, true,
      "all operations on the listed topics, groups and transactional ids"},
     {"producer", ACCESS_ROLE_PRODUCER, true, "writes to the listed topics"},
@@ -21,7 +21,7 @@ static const struct field_choice roles[] = {
      "reads the listed topics as a member of the listed groups"},
     {"auditor", ACCESS_ROLE_AUDITOR, true, "can view everything, including the audit log"},
     {"viewer", ACCESS_ROLE_VIEWER, true,
-     "can view everything except the audit log; cannot read records"},
+     "can view everything except records, the audit log, users and tokens"},
     END_OF_CHOICES,
 };
 
