@@ -1,6 +1,7 @@
 #include "commands/survey/schemas.h"
 
 #include "apiclient/answer.h"
+#include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/map.h"
 #include "base/mem.h"
