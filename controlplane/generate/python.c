@@ -20,8 +20,8 @@ struct package {
 static void add_file(struct package *p, const char *name, struct slice text)
 {
     struct generated *g = p->out;
-    g->file[g->files_n++] =
-        (struct generated_file){arena_printf(&g->arena, "%.*s/%s", SLICE_FMT(p->name), name), text};
+    g->file[g->files_n++] = (struct generated_file){
+        .path = arena_printf(&g->arena, "%.*s/%s", SLICE_FMT(p->name), name), .text = text};
 }
 
 void generated_note(struct generated *g, struct slice topic, struct slice lines)
@@ -258,6 +258,13 @@ static void put_coding(const struct coding *c, struct slice topic, const char *i
     }
 }
 
+static bool assumes_partitioner(const struct json_doc *doc, uint32_t k)
+{
+    uint32_t partitions = json_get(doc, k, "partitions");
+    return json_type(doc, topic_field(doc, k, "key", "partitioner")) == JSON_NULL &&
+           json_type(doc, partitions) != JSON_NULL && !slice_eq_str(json_raw(doc, partitions), "1");
+}
+
 static void put_module(struct package *p, const struct json_doc *doc, uint32_t k,
                        struct slice topic)
 {
@@ -287,6 +294,8 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     bytes_add_str(&text, ")\n");
     generated_note(p->out, topic, messages_finish(&messages, &text));
     add_file(p, arena_printf(a, "%.*s.py", SLICE_FMT(name)), arena_copy(a, bytes_slice(&text)));
+    if (assumes_partitioner(doc, k))
+        p->out->file[p->out->files_n - 1].assumes_murmur2 = topic;
     names_free(&m.classes);
     bytes_free(&m.text);
     bytes_free(&m.imports);
@@ -376,8 +385,9 @@ static void put_rest(struct package *p)
     }
     bytes_free(&text);
     g->file[g->files_n++] = (struct generated_file){
-        "pyproject.toml", slice_str(arena_printf(&g->arena, project, SLICE_FMT(p->name),
-                                                 SLICE_FMT(p->name), SLICE_FMT(p->name)))};
+        .path = "pyproject.toml",
+        .text = slice_str(arena_printf(&g->arena, project, SLICE_FMT(p->name), SLICE_FMT(p->name),
+                                       SLICE_FMT(p->name)))};
 }
 
 void generate_python(const struct json_doc *documents, struct slice package, struct generated *out)

@@ -21,7 +21,7 @@ static void add_marked_file(struct generated *g, const char *path, struct slice 
     bytes_add_str(&whole, GENERATED_ASYNC_MARK);
     bytes_add_slice(&whole, text);
     g->file[g->files_n++] =
-        (struct generated_file){path, arena_copy(&g->arena, bytes_slice(&whole))};
+        (struct generated_file){.path = path, .text = arena_copy(&g->arena, bytes_slice(&whole))};
     bytes_free(&whole);
 }
 
@@ -46,7 +46,8 @@ static void add_runtime(struct generated *g, struct slice package, const struct 
             add_marked_file(g, path_in(g, package, f->name), bytes_slice(&text));
         bytes_free(&text);
     }
-    g->file[g->files_n++] = (struct generated_file){path_in(g, package, "py.typed"), SLICE_LIT("")};
+    g->file[g->files_n++] =
+        (struct generated_file){.path = path_in(g, package, "py.typed"), .text = SLICE_LIT("")};
 }
 
 static void add_project(struct generated *g, struct slice package, const struct async_topics *all)

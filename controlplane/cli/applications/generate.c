@@ -11,6 +11,12 @@
 #include <unistd.h>
 
 static const struct json_limits limits = {.max_depth = 512};
+static const char module_mark[] = "Made from its contract by `writ generate python`";
+
+static bool has_text(const struct bytes *text, const char *part)
+{
+    return text->n > 0 && memmem(text->p, text->n, part, strlen(part)) != NULL;
+}
 
 static int read_files(struct cli *c, struct bytes *out)
 {
@@ -56,7 +62,6 @@ static bool is_made(const struct generated *g, const char *package, const char *
 /* Whether a run of this command, with any options, has written the file at `path`. */
 static bool is_generated(const char *path, const char *name)
 {
-    static const char mark[] = "Made from its contract by `writ generate python`";
     struct bytes text = {0};
     struct err err;
     const char *suffix = strrchr(name, '.');
@@ -64,8 +69,8 @@ static bool is_generated(const char *path, const char *name)
         return true;
     if (!suffix || (strcmp(suffix, ".py") != 0 && strcmp(suffix, ".pyi") != 0))
         return false;
-    bool has_mark = file_read(path, CLI_FILE_MAX_BYTES, &text, &err) == 0 && text.n > 0 &&
-                    (memmem(text.p, text.n, mark, sizeof mark - 1) != NULL ||
+    bool has_mark = file_read(path, CLI_FILE_MAX_BYTES, &text, &err) == 0 &&
+                    (has_text(&text, module_mark) ||
                      slice_starts(bytes_slice(&text), SLICE_LIT(GENERATED_ASYNC_MARK)));
     bytes_free(&text);
     return has_mark;
@@ -92,6 +97,30 @@ static void remove_old(const char *folder, const struct generated *g, const char
     (void)rmdir(bytes_cstr(&directory));
     bytes_free(&directory);
     bytes_free(&path);
+}
+
+/* A file does not tell which partitioner its topic has kept or taken from a Policy. Fails if the
+ * default would replace another one in the package that `folder` holds. */
+static int check_partitioners(const char *folder, const struct generated *g)
+{
+    int rc = 0;
+    for (const struct generated_file *f = g->file; f < g->file + g->files_n; f++) {
+        struct bytes path = {0}, old = {0};
+        struct err err;
+        bytes_printf(&path, "%s/%s", folder, f->path);
+        if (f->assumes_murmur2.n > 0 &&
+            file_read(bytes_cstr(&path), CLI_FILE_MAX_BYTES, &old, &err) == 0 &&
+            has_text(&old, module_mark) && !has_text(&old, "\n    partitioner=\"murmur2\","))
+            rc = cli_fail(CLI_REFUSED,
+                          "%.*s: the keys could move to other partitions, because %s does not "
+                          "select murmur2, which is the default: state key.partitioner in the "
+                          "file, as writ get topic %.*s -o json shows it",
+                          SLICE_FMT(f->assumes_murmur2), bytes_cstr(&path),
+                          SLICE_FMT(f->assumes_murmur2));
+        bytes_free(&path);
+        bytes_free(&old);
+    }
+    return rc;
 }
 
 static int write_all(const char *folder, const struct generated_async *all)
@@ -147,11 +176,14 @@ int cli_generate_python(struct cli *c)
         else
             generate_python(&doc, name, g);
         (void)fputs(bytes_cstr(&g->notes), stderr);
-        rc = all.error ? cli_fail(CLI_REFUSED, "%s", all.error)
-             : g->topics_n > 0
-                 ? write_all(folder, &all)
-                 : cli_fail(CLI_REFUSED,
-                            "there are no topics with a contract to generate code from");
+        if (all.error)
+            rc = cli_fail(CLI_REFUSED, "%s", all.error);
+        else if (g->topics_n == 0)
+            rc = cli_fail(CLI_REFUSED, "there are no topics with a contract to generate code from");
+        else if (cli_value(c, "file") != NULL)
+            rc = check_partitioners(folder, g);
+        if (rc == 0)
+            rc = write_all(folder, &all);
         generated_free(g);
     }
     json_free(&doc);

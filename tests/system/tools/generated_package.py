@@ -97,6 +97,22 @@ def test_a_package_has_the_defaults_of_its_contracts():
     assert 'partitioner="crc32"' in stating
 
 
+def test_a_default_does_not_replace_the_partitioner_of_a_package():
+    single, spread = TOPICS[:2]
+    with tempfile.TemporaryDirectory() as base:
+        def generated(*topics):
+            pathlib.Path(base, "topics.json").write_text(json.dumps(topics))
+            done = subprocess.run([os.path.abspath(node.BINARY), "generate", "python", "p", "-f", "topics.json"], cwd=base,
+                                  capture_output=True, text=True, check=False)
+            return done.returncode, done.stderr, pathlib.Path(base, "p/p/spread.py").read_text()
+
+        for earlier in "any", "crc32":
+            code, _, module = generated(*(topic | {"key": {"partitioner": earlier}} for topic in (single, spread)))
+            refused, told, left = generated(single, spread)
+            assert (code, refused, left) == (0, 1, module) and "spread: the keys could move" in told and told.count("could move") == 1, told
+        assert generated(single, spread | {"key": {"partitioner": "murmur2"}}) == generated(single, spread)
+
+
 def test_keys_go_where_librdkafka_puts_them(n):
     rng, routing = random.Random(1), n.module("_routing")
     keys = [None, b"", *(rng.randbytes(size) for size in range(1, 40))]
