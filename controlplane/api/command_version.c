@@ -8,13 +8,22 @@
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "catalogue/features.h"
+#include "schema/messages.h"
 
-/* Does the request give a topic that exists without a contract its first one, and leave the
- * defaults to the cluster? */
-static bool gives_first_contract(struct api_ctx *x)
+/* Release 0.7.0 imports the messages of an AsyncAPI channel only for a topic with the edition. */
+static bool drops_messages(struct api_ctx *x, const struct view_topic *t, struct slice schema)
+{
+    const struct contract *c = &view_topic_document(t, x->arena)->topic;
+    return schema.n > 0 && schema_messages_find(c->value.format, c->value.schema_text).p &&
+           !memmem(schema.p, schema.n, SCHEMA_MESSAGES, strlen(SCHEMA_MESSAGES));
+}
+
+/* Did the command write or check a contract of the request as for a topic without the edition? That
+ * matters for the first contract of an existing topic, and for an imported one. */
+static bool assumes_earlier_defaults(struct api_ctx *x)
 {
     struct json_doc doc = {0};
-    bool gives = false;
+    bool assumes = false;
     if (json_parse(&doc, x->call->body, NULL, NULL) == 0) {
         JSON_EACH (d, &doc, json_find(&doc, 0, "documents")) {
             if (!json_string_is(&doc, json_find(&doc, d, "kind"), SLICE_LIT("Topic")) ||
@@ -22,11 +31,14 @@ static bool gives_first_contract(struct api_ctx *x)
                 continue;
             const struct view_topic *t =
                 view_topic_by_name(x->view, json_get_text(&doc, d, "name", x->arena));
-            gives |= t && !t->deleted && !t->contract;
+            uint32_t schema = json_at(&doc, d, SLICE_LIT("/value/schema"));
+            assumes |= t && !t->deleted &&
+                       (!t->contract ||
+                        (schema != JSON_NONE && drops_messages(x, t, json_raw(&doc, schema))));
         }
     }
     json_free(&doc);
-    return gives;
+    return assumes;
 }
 
 static bool is_shown_as_stored(enum schema_format format, enum framing framing)
@@ -76,8 +88,8 @@ static const struct requirement {
     {"restoreUsers", VIEW_LEVEL_EIGHTH, 409, "import users", NULL},
     /* The import of an AsyncAPI document ignores a status below 500. */
     {"getSession", VIEW_LEVEL_EIGHTH, 501, "find out the defaults of new topics", NULL},
-    {"planChange", VIEW_LEVEL_EIGHTH, 409, "check a topic's first contract", gives_first_contract},
-    {"applyChange", VIEW_LEVEL_EIGHTH, 409, "check a topic's first contract", gives_first_contract},
+    {"planChange", VIEW_LEVEL_EIGHTH, 409, "check this contract", assumes_earlier_defaults},
+    {"applyChange", VIEW_LEVEL_EIGHTH, 409, "check this contract", assumes_earlier_defaults},
 };
 
 /* VIEW_LEVEL_LAST for any other client than a writ command. */

@@ -41,6 +41,8 @@ def test_what_depended_on_the_edition_is_refused() -> None:
             older(n, "apply", "-f", "-", stdin=document)
         n.produce("shop.orders", ['{"id":1}'])
         n.produce("shop.plain", ["1"])
+        subprocess.run([files_of(MAIN)[0], "apply", "-f", "-", "--team", "shop", "--data", n.data], input=json.dumps(channel("shop.imported")),
+                       capture_output=True, text=True, timeout=240, check=True)
         where = os.path.join(n.base, "backup")
         older(n, "backup", where)
         version = n.http("GET", "/v1/cluster")[1]["version"]
@@ -52,6 +54,7 @@ def test_what_depended_on_the_edition_is_refused() -> None:
         for command in "plan", "apply":
             is_refused(n, command, "-f", "-", "--team", "shop", stdin=channel("shop.new"))
             is_refused(n, command, "-f", "-", "--team", "shop", stdin=channel("shop.plain"))
+            is_refused(n, command, "-f", "-", "--team", "shop", stdin=channel("shop.imported"))  # it would lose its messages
             is_refused(n, command, "-f", "-", stdin={**ORDERS, "name": "shop.plain"})
         assert n.http("GET", "/v1/cluster")[1]["version"] == version
 
