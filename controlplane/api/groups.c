@@ -4,9 +4,12 @@
 
 #include "api/accepts_loss.h"
 #include "api/group_unknown.h"
+#include "api/problem.h"
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "base/json_value.h"
 #include "catalogue/access/view_permits.h"
+#include "catalogue/groups/http_workers.h"
 #include "policy/plan_code.h"
 #include "policy/webhooks/webhook_group.h"
 
@@ -341,10 +344,32 @@ static void refuse_loss(struct api_ctx *x, const struct api_pending *p, struct s
                 be64_get(counts.p), be64_get(counts.p + sizeof(uint64_t)), SLICE_FMT(p->item));
 }
 
+static void refuse_workers(struct api_ctx *x, const struct api_pending *p, int64_t wait_ms)
+{
+    struct json_writer w;
+    api_begin_problem(x, 409, "group.not-empty",
+                      slice_str(http_workers_refusal(p->name, wait_ms, x->arena)), &w);
+    json_member_int(&w, "wait_ms", wait_ms);
+    json_end_object(&w);
+}
+
+/* What refuse_workers has said at the coordinator, or 0. */
+static int64_t reported_wait_ms(const struct api_part *part)
+{
+    struct json_doc doc = {0};
+    int64_t wait_ms = 0;
+    if (part->status == 409 && json_parse(&doc, bytes_slice(&part->body), NULL, NULL) == 0)
+        (void)json_int64(&doc, json_find(&doc, 0, "wait_ms"), &wait_ms);
+    json_free(&doc);
+    return wait_ms;
+}
+
 static void on_own_deleted(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
     if (r->body.n == 2 * sizeof(uint64_t))
         refuse_loss(x, p, bytes_slice(&r->body));
+    else if (r->body.n == sizeof(uint64_t))
+        refuse_workers(x, p, (int64_t)be64_get(r->body.p));
     else
         answer_deleted(x);
 }
@@ -371,13 +396,17 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
                        size_t n)
 {
     bool busy = false, done = false, is_unconfirmed = false;
+    int64_t wait_ms = 0;
     for (size_t i = 0; i < n; i++) {
+        wait_ms = max_i64(wait_ms, reported_wait_ms(&part[i]));
         done |= part[i].status == 204;
         busy |= part[i].status == 409;
         is_unconfirmed |= part[i].status == 503;
     }
     if (done)
         answer_deleted(x);
+    else if (wait_ms > 0)
+        refuse_workers(x, p, wait_ms);
     else if (busy &&
              view_document_by_name(x->view, DOCUMENT_WEBHOOK, webhook_name_of_group(p->name)))
         api_problem(x, 409, "group.not-empty",

@@ -2,6 +2,7 @@
 #include "cli/kinds.h"
 
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "cli/access/access.h"
 #include "cli/dead_letters.h"
 #include "cli/effects.h"
@@ -9,6 +10,7 @@
 #include "cli/table.h"
 #include "cli/terminal.h"
 #include "cli/webhook.h"
+#include "cli/workers_wait.h"
 #include "policy/attachments.h"
 
 #include <strings.h>
@@ -550,6 +552,28 @@ int cli_describe(struct cli *c)
     return rc == 0 ? cli_describe_flows(c, name) : rc;
 }
 
+/* Only the refusal to delete a group has this member. */
+static int64_t answer_wait_ms(const struct answer *a)
+{
+    struct json_doc doc = {0};
+    int64_t wait_ms = 0;
+    if (json_parse(&doc, bytes_slice(&a->body), NULL, NULL) == 0)
+        (void)json_int64(&doc, json_find(&doc, 0, "wait_ms"), &wait_ms);
+    json_free(&doc);
+    return wait_ms;
+}
+
+static int request_deletion(const struct cli *c, const char *path, struct answer *a)
+{
+    struct workers_wait wait = {0};
+    int rc = answer_any(c, "DELETE", path, NULL, a);
+    while (rc == 0 && a->status == 409 && workers_wait_pause(&wait, answer_wait_ms(a))) {
+        answer_free(a);
+        rc = answer_any(c, "DELETE", path, NULL, a);
+    }
+    return rc != 0 ? rc : answer_check(a);
+}
+
 int cli_delete(struct cli *c)
 {
     if (strcmp(c->argument[0], "unused") == 0)
@@ -571,7 +595,7 @@ int cli_delete(struct cli *c)
         bytes_printf(&accept, "%sno-grace", accept.n > 0 ? "," : "");
     query_add(&path, "accept", accept.n > 0 ? bytes_cstr(&accept) : NULL);
     query_add(&path, "report", k->document ? "true" : NULL);
-    int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
+    int rc = request_deletion(c, bytes_cstr(&path), &a);
     if (rc == 0)
         (void)printf("Deleted %s %s.\n", k->title, c->argument[1]);
     if (rc == 0)

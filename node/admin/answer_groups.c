@@ -63,7 +63,9 @@ static void with_deleted(void *arg, int16_t error, const struct broker_unused *u
               LOG_S("principal", caller_principal(a->question->caller)),
               LOG_T("correlation_id", a->correlation_id), LOG_I("error", error),
               LOG_I("retries", d.retries), LOG_I("dead_letters", d.dead_letters));
-    if (is_guarded) {
+    if (d.workers_ms > 0) {
+        bytes_add_be64(&a->reply->body, (uint64_t)d.workers_ms);
+    } else if (is_guarded) {
         bytes_add_be64(&a->reply->body, (uint64_t)d.retries);
         bytes_add_be64(&a->reply->body, (uint64_t)d.dead_letters);
     } else if (error == WIRE_E_NON_EMPTY_GROUP) {

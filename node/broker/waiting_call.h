@@ -37,6 +37,7 @@ struct broker_deletion {
     /* Set by the broker: what was waiting. If that prevents the deletion, its error is
      * NON_EMPTY_GROUP. With members, they are not counted. */
     int64_t retries, dead_letters;
+    int64_t workers_ms; /* likewise: for how much longer its HTTP workers count as running */
 };
 
 #endif

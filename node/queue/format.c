@@ -3,7 +3,12 @@
 #include "base/codec.h"
 #include "base/map.h"
 
-enum { HEAD_VERSION = 0, HEAD_VERSION_RESUMED = 1, VARINT_MAX_BYTES = 10 };
+enum {
+    HEAD_VERSION = 0,
+    HEAD_VERSION_RESUMED = 1,
+    HEAD_VERSION_WORKERS = 2,
+    VARINT_MAX_BYTES = 10
+};
 enum { SPAN_CAUSE = 3, SPAN_GIVEN_UP = 4, SPAN_HAS_NUMBER = 8, SPAN_HAS_KEY = 16 };
 enum { SPAN_HAS_LOCK = 32, SPAN_FLAGS = 63 };
 enum { LOCK_OF_MEMBER = 1, LOCK_ALONE = 2, LOCK_FLAGS = 3 };
@@ -71,7 +76,10 @@ int queue_name_compare(const struct queue_name *a, const struct queue_name *b)
 
 void queue_head_put(struct bytes *out, const struct queue_head *head)
 {
-    bytes_add_varint(out, head->resumed_ms ? HEAD_VERSION_RESUMED : HEAD_VERSION);
+    uint64_t version = head->resumed_ms ? HEAD_VERSION_RESUMED : HEAD_VERSION;
+    if (head->workers_until_ms)
+        version = HEAD_VERSION_WORKERS;
+    bytes_add_varint(out, version);
     bytes_add(out, head->topic_id, sizeof head->topic_id);
     bytes_add_varint(out, head->token);
     bytes_add_varint(out, head->sequence);
@@ -83,15 +91,17 @@ void queue_head_put(struct bytes *out, const struct queue_head *head)
     bytes_add_varint(out, (uint32_t)head->leader_epoch);
     bytes_add_varint(out, (uint32_t)head->partitions_n);
     bytes_add_varint(out, head->ordered);
-    if (head->resumed_ms)
+    if (version >= HEAD_VERSION_RESUMED)
         bytes_add_varint(out, (uint64_t)head->resumed_ms);
+    if (version >= HEAD_VERSION_WORKERS)
+        bytes_add_varint(out, (uint64_t)head->workers_until_ms);
 }
 
 bool queue_head_get(struct slice *in, struct queue_head *out)
 {
     uint64_t version, epoch, partitions_n, ordered;
     struct slice id;
-    if (!get(in, HEAD_VERSION_RESUMED, &version) || !get_bytes(in, sizeof out->topic_id, &id) ||
+    if (!get(in, HEAD_VERSION_WORKERS, &version) || !get_bytes(in, sizeof out->topic_id, &id) ||
         !get(in, UINT64_MAX, &out->token) || !get(in, UINT64_MAX, &out->sequence) ||
         !get(in, UINT64_MAX, &out->redrive) || !get_offset(in, &out->start) ||
         !get_offset(in, &out->front) || !get_offset(in, &out->unfinished) ||
@@ -102,8 +112,9 @@ bool queue_head_get(struct slice *in, struct queue_head *out)
     out->leader_epoch = (int32_t)epoch;
     out->partitions_n = (int32_t)partitions_n;
     out->ordered = ordered != 0;
-    out->resumed_ms = 0;
-    return version == HEAD_VERSION || get_offset(in, &out->resumed_ms);
+    out->resumed_ms = out->workers_until_ms = 0;
+    return (version < HEAD_VERSION_RESUMED || get_offset(in, &out->resumed_ms)) &&
+           (version < HEAD_VERSION_WORKERS || get_offset(in, &out->workers_until_ms));
 }
 
 /* ---- pages ---- */

@@ -27,7 +27,8 @@ struct queue_head {
     int32_t leader_epoch;
     int32_t partitions_n; /* of the topic, when the group's first queue on it was created */
     bool ordered;
-    int64_t resumed_ms; /* the last resume that has ended its delays */
+    int64_t resumed_ms;       /* the last resume that has ended its delays */
+    int64_t workers_until_ms; /* since 1970; HTTP workers count as running so long. 0: never any */
 };
 
 /* A whole queue, or its head and the pages that have changed. */

@@ -61,7 +61,7 @@ struct queue {
     struct queue_page *dirty_first, *dirty_last;
     uint64_t changes, saving, saved;
     uint64_t redrive;
-    int64_t resumed_ms;
+    int64_t resumed_ms, workers_until_ms;
     bool stores_locks, has_inherited;
     struct map keys;         /* -> struct queue_line, for each key that has a first record */
     struct queue_turn *turn; /* owned */

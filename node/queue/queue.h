@@ -55,6 +55,8 @@ struct queue *queue_open(const struct queue_state *state, int64_t log_end, struc
 void queue_free(struct queue *q); /* NULL is allowed */
 const struct queue_head *queue_head(const struct queue *q);
 
+/* Sets the head's workers_until_ms, unless that would differ by less than the precision. */
+void queue_note_worker(struct queue *q, int64_t until_ms, int64_t precision_ms);
 uint64_t queue_changes(const struct queue *q); /* counts the changes that must be saved */
 uint64_t queue_saved(const struct queue *q);
 /* Appends the next save to *out: the name, the head and about max_bytes of pages. The caller sends

@@ -84,6 +84,7 @@ struct queue *queue_open(const struct queue_state *state, int64_t log_end, struc
     q->changes = q->front != state->head.front;
     q->redrive = state->head.redrive;
     q->resumed_ms = state->head.resumed_ms;
+    q->workers_until_ms = state->head.workers_until_ms;
     q->counters = counters;
     map_init(&q->keys, state->head.token);
     while (pages.n > 0 && queue_pages_next(&pages, &number, &page))
@@ -113,6 +114,15 @@ const struct queue_head *queue_head(const struct queue *q)
 }
 
 /* ---- saving ---- */
+
+void queue_note_worker(struct queue *q, int64_t until_ms, int64_t precision_ms)
+{
+    if (until_ms < q->workers_until_ms + precision_ms &&
+        until_ms > q->workers_until_ms - precision_ms)
+        return;
+    q->workers_until_ms = until_ms;
+    q->changes++;
+}
 
 uint64_t queue_changes(const struct queue *q)
 {
@@ -177,6 +187,7 @@ void queue_save_begin(struct queue *q, const struct queue_name *name, struct que
     bool changed = q->changes > q->saved;
     if (changed) {
         q->head.sequence++;
+        q->head.workers_until_ms = q->workers_until_ms;
         save_pages(q, time, max_bytes, &pages);
     }
     if (changed && !q->dirty_first) { /* otherwise the old front stands until the next save */

@@ -293,6 +293,8 @@ void queue_store_open(struct queue_store *s, const struct queue_state *wanted, s
         head.token = wanted->head.token;
         head.leader_epoch = goes_back ? head.leader_epoch : wanted->head.leader_epoch;
         head.sequence += SEQUENCE_LEAP;
+        if (wanted->head.workers_until_ms)
+            head.workers_until_ms = wanted->head.workers_until_ms;
         write_head(s, row, &head);
     }
     if (goes_back) {
@@ -337,6 +339,7 @@ void queue_store_replace(struct queue_store *s, const struct queue_state *state)
         row->moved += (head.front - head.unfinished) - (row->head.front - row->head.unfinished);
     head.token = 0;
     head.sequence = row->head.sequence;
+    head.workers_until_ms = row->head.workers_until_ms;
     head.front = head.start;
     write_head(s, row, &head);
     remove_pages(s, row);
@@ -418,13 +421,34 @@ bool queue_store_progress(const struct queue_store *s, size_t at, struct queue_p
     return row->has_head;
 }
 
+/* A time beyond the longest lock comes from a wrong clock, and must not block a deletion. */
+static int64_t time_left_ms(int64_t until_ms, int64_t wall_ms)
+{
+    return until_ms > wall_ms && until_ms - wall_ms <= QUEUE_LOCK_MAX_MS ? until_ms - wall_ms : 0;
+}
+
+int64_t queue_store_workers_ms(const struct queue_store *s, size_t at, int64_t wall_ms)
+{
+    ASSERT(at < s->n);
+    const struct stored_queue *row = s->queue[at];
+    int64_t left_ms = time_left_ms(row->head.workers_until_ms, wall_ms);
+    for (size_t i = 0; row->head.workers_until_ms && i < row->pages_n; i++) {
+        struct slice bytes = slice_of(row->page[i].bytes, row->page[i].n);
+        struct queue_stored_span span;
+        for (uint16_t next = 0; bytes.n > 0 && queue_span_get(&bytes, &next, &span);)
+            if (!span.lock.is_member)
+                left_ms = max_i64(left_ms, time_left_ms(span.lock.until_ms, wall_ms));
+    }
+    return left_ms;
+}
+
 void queue_store_state(const struct queue_store *s, size_t at, struct bytes *out)
 {
     ASSERT(at < s->n);
     const struct stored_queue *row = s->queue[at];
     struct bytes unlocked = {0};
     struct queue_head head = row->head;
-    head.resumed_ms = 0; /* a backup has no state of webhooks */
+    head.resumed_ms = head.workers_until_ms = 0; /* a backup has no state of consumers */
     queue_name_put(out, &row->name);
     queue_head_put(out, &head);
     for (size_t i = 0; i < row->pages_n; i++) { /* a restore must not bring locks back */

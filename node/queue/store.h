@@ -51,6 +51,9 @@ size_t queue_store_count(const struct queue_store *s);
 size_t queue_store_place(const struct queue_store *s, const struct queue_name *from);
 /* Returns false if that queue has no head, which is possible only before the sweep. */
 bool queue_store_progress(const struct queue_store *s, size_t at, struct queue_progress *out);
+/* For how much longer the queue's HTTP workers count as running: they have made a request within
+ * their session timeout, or hold records. `wall_ms` is the time of day. */
+int64_t queue_store_workers_ms(const struct queue_store *s, size_t at, int64_t wall_ms);
 void queue_store_state(const struct queue_store *s, size_t at, struct bytes *out);
 
 #endif

@@ -19,9 +19,6 @@ enum { WIRE_RENAME_ENDED = -1 };
 
 #define WIRE_RENAME_NEEDS_UPGRADE "renaming a group needs every node at this release or a later one"
 
-/* Without a request for so long, a queue's workers over HTTP count as stopped. */
-enum { WIRE_RENAME_WORKER_IDLE_MS = 2000 };
-
 /* The other steps go to the coordinator of the old group. */
 static inline bool wire_rename_is_at_new(int step)
 {

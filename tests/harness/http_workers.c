@@ -6,6 +6,7 @@
 
 #include "events/queue/client.h"
 #include "events/queue/watch.h"
+#include "queue/store.h"
 
 #include <stdio.h>
 
@@ -17,6 +18,8 @@ enum {
     HTTP_LOCK_MS = 1000,
     HTTP_LONG_DELAY_MS = 2000, /* longer than those of the contract */
     HTTP_PATIENCE_US = 3000000,
+    HTTP_RUNNING_US = MEMBER_SESSION_MS * 1000 * 3 / 4,
+    HTTP_STOP_US = 1000000, /* after the operator has begun to delete their queues */
 };
 
 struct http_worker {
@@ -115,6 +118,7 @@ static void settle_reported(struct cluster *c, struct http_worker *w, const stru
             status = status == 200 ? 409 : status;
         } else if (job->is_reported) {
             applied++;
+            takers->jobs->workers_until_us = w->http.sent_us + HTTP_RUNNING_US;
             job_confirmed(c, takers->jobs, &job->delivery);
             stays = job->delivery.verdict == QUEUE_RENEW;
             job->delivery.verdict = 0;
@@ -213,8 +217,14 @@ static const struct cluster_plant takers_plants[] = {
      "a receipt with an unknown outcome counts as applied"},
     {PLANT_RELEASE_DELAY_DROPPED, "safety 68", "the delay of a release over HTTP is ignored"},
     {PLANT_TAKES_UNCOMMITTED, "safety 70", "a take over HTTP reads uncommitted records"},
+    {PLANT_WORKERS_UNKNOWN, "safety 71", "the queues of running HTTP workers can be deleted"},
     {0},
 };
+
+WRAPPED(int64_t, queue_store_workers_ms, const struct queue_store *s, size_t at, int64_t wall_ms)
+{
+    return jobs_planted(PLANT_WORKERS_UNKNOWN) ? 0 : __real_queue_store_workers_ms(s, at, wall_ms);
+}
 
 static acknowledge_done *planted_done;
 
@@ -266,7 +276,9 @@ static const char *takers_documents(struct cluster *c)
 static void takers_tick(struct cluster *c)
 {
     jobs_tick(c, takers->jobs);
-    if (tiered_workers_rest(c))
+    const struct jobs_operator *o = &takers->jobs->admin;
+    if (tiered_workers_rest(c) ||
+        (o->task >= JOBS_DELETE_OFFSETS && c->now_us > o->due_us + HTTP_STOP_US))
         return;
     for (struct http_worker *w = takers->worker; w < takers->worker + HTTP_WORKERS; w++) {
         if (!sim_http_is_idle(c, &w->http, w->patience_us) || c->now_us < w->next_us)

@@ -26,6 +26,7 @@ enum jobs_plant {
     PLANT_UNCONFIRMED_IS_APPLIED = 630,
     PLANT_RELEASE_DELAY_DROPPED,
     PLANT_TAKES_UNCOMMITTED,
+    PLANT_WORKERS_UNKNOWN,
     PLANT_TIMEOUT_IS_DELIVERY = 660,
     PLANT_OUTAGE_USES_ATTEMPTS,
     PLANT_RETRY_AFTER_IGNORED,
@@ -110,7 +111,8 @@ struct jobs_operator {
     } task,
         plan; /* what it repeats until it succeeds; what it does in this history */
     int64_t due_us;
-    uint64_t conn; /* of its last request */
+    uint64_t conn;            /* of its last request */
+    int64_t workers_until_us; /* that of the jobs when it sent that request */
     int32_t partition, redrives;
     struct bytes batch;
     int64_t reset_to[JOBS_PARTITIONS];
@@ -143,8 +145,9 @@ struct jobs {
     struct table_txn txn;
     int32_t numbers, batches;
     struct jobs_operator admin;
-    bool was_short_of_space; /* on some node, which then need not wait for dead letters */
-    unsigned resumptions;    /* of its webhook, that the owner has asked for */
+    bool was_short_of_space;  /* on some node, which then need not wait for dead letters */
+    int64_t workers_until_us; /* a confirmed report over HTTP protects the queues so long */
+    unsigned resumptions;     /* of its webhook, that the owner has asked for */
     unsigned deliveries, letters, operations;
     struct jobs *next;
 };

@@ -204,6 +204,8 @@ static void operator_heard(struct cluster *c, struct line *l, void *answer)
     cluster_trace(c, "%s: task %d of the operator has the result %d", j->topic, o->task, error);
     if (error == WIRE_E_NON_EMPTY_GROUP && has_failed_records(c, j))
         o->task = JOBS_DELETE_OFFSETS;
+    if (!error && o->task >= JOBS_DELETE_OFFSETS && c->now_us < o->workers_until_us)
+        cluster_violation(c, "%s: the queues of running HTTP workers are deleted", j->topic);
     if (error && !(error == WIRE_E_GROUP_ID_NOT_FOUND && is_durably_deleted(c, j)))
         return;
     task_doubt(j, DOUBT_ENDS);
@@ -275,6 +277,7 @@ static void ask_for_task(struct cluster *c, struct jobs *j)
     bool is_for_leader = o->task == JOBS_REDRIVE;
     int node = is_for_leader ? jobs_leader(c, j, o->partition) : jobs_coordinator(c, j, &o->line);
     if (request[o->task](c, j, node)) {
+        o->workers_until_us = j->workers_until_us;
         task_doubt(j, DOUBT_LASTS);
         check_alarm(c, j);
     }

@@ -41,6 +41,15 @@ static void deletion_end(struct broker *b, struct group_deletion *d, struct coor
     deletion_free(b, d);
 }
 
+static bool is_in_use(const struct broker *b, const struct coordinator *c, struct slice group,
+                      struct broker_deletion *request)
+{
+    if (groups_is_in_use(b, c, group))
+        return true;
+    request->workers_ms = queue_offsets_workers_ms(c, group, SLICE_NULL);
+    return request->workers_ms > 0;
+}
+
 /* Returns the error that ends the deletion after a survey, or 0 and the coordinator. */
 static int16_t check_survey(struct broker *b, const struct group_deletion *d,
                             struct coordinator **c)
@@ -48,7 +57,7 @@ static int16_t check_survey(struct broker *b, const struct group_deletion *d,
     int16_t error = groups_find(b, bytes_slice(&d->group), true, c);
     if (error)
         return error;
-    if (groups_is_in_use(b, *c, bytes_slice(&d->group)))
+    if (is_in_use(b, *c, bytes_slice(&d->group), d->request))
         return WIRE_E_NON_EMPTY_GROUP;
     return d->survey.sums.is_incomplete ? WIRE_E_COORDINATOR_NOT_AVAILABLE : 0;
 }
@@ -104,7 +113,7 @@ int16_t group_deletion_begin(struct broker *b, struct coordinator *c, const stru
                              struct slice group_id, struct broker_deletion *deletion)
 {
     struct broker_deletion plain = {0};
-    if (groups_is_in_use(b, c, group_id))
+    if (is_in_use(b, c, group_id, deletion ? deletion : &plain))
         return WIRE_E_NON_EMPTY_GROUP;
     if (!view_allows(b->view, FEATURE_WAITING_GROUPS) || !waiting_topics_of(b, group_id)) {
         if (would_lose_records(c, group_id, (struct waiting_sums){0}, deletion ? deletion : &plain))

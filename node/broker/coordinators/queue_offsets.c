@@ -6,6 +6,7 @@
 #include "broker/queue_calls.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 
 /* A call to the leader of one partition. */
 struct leader_ask {
@@ -98,6 +99,16 @@ void queue_offsets_each(const struct coordinator *c, struct slice group,
         }
         visit_added(&first, added, next, added.end, visit, arg);
     }
+}
+
+int64_t queue_offsets_workers_ms(const struct coordinator *c, struct slice group,
+                                 struct slice topic)
+{
+    struct queue_progress progress;
+    int64_t left_ms = 0;
+    for (size_t at = first_of(c, group, topic); progress_at(c, at, group, topic, &progress); at++)
+        left_ms = max_i64(left_ms, queue_store_workers_ms(c->queues, at, c->broker->time_ms));
+    return left_ms;
 }
 
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group)

@@ -16,6 +16,11 @@ void queue_offsets_each(const struct coordinator *c, struct slice group,
 bool queue_offsets_find(const struct coordinator *c, const struct queue_name *name,
                         struct queue_progress *out);
 
+/* For how much longer the group's HTTP workers on the topic (SLICE_NULL: on any) count as running.
+ * Their next take would create a deleted queue again, and get every stored record. */
+int64_t queue_offsets_workers_ms(const struct coordinator *c, struct slice group,
+                                 struct slice topic);
+
 /* Deletes all queues of the group and tells their leaders, without waiting for either. */
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group);
 

@@ -122,7 +122,8 @@ static size_t examine_group(struct broker *b, struct coordinator *c, struct unus
     size_t rows = g->offsets_n;
     if (!is_meant(s->request, g->holder, g->team))
         return 0;
-    if (!is_unused(b, c, g, s->request->for_ms) || has_failed_records(b, c, id))
+    if (!is_unused(b, c, g, s->request->for_ms) || has_failed_records(b, c, id) ||
+        queue_offsets_workers_ms(c, id, SLICE_NULL) > 0)
         return rows;
     note_found(&s->request->groups, id);
     return s->request->deletes ? rows + delete_group(b, c, id, group_fact_is_share(g)) : rows;

@@ -100,6 +100,8 @@ static void item_apply(struct broker *b, struct led_queue *q, struct queue_ack_i
 {
     ASSERT(q->core && !q->error && !item->error);
     uint64_t holder = queue_holder(item->holder);
+    if (item->ack->settings)
+        led_queue_note_worker(b, q, item->ack->settings->session_ms);
     keep_filtered(b, q, item);
     if (queue_apply_ack(q->core, led_queue_policy(b, q), holder, &item->outcome, b->now_ms) > 0 &&
         q->policy.dead_letters)

@@ -97,7 +97,6 @@ struct led_queue {
     struct broker_timer timer;
     int64_t used_ms;
     int64_t sent_ms, checked_ms; /* of the last call, and of the last that succeeded */
-    int64_t working_until_ms;    /* a worker that has taken records counts as running so long */
     bool token_unchecked;        /* it delivers nothing until its token has been tested */
     int64_t wake_ms;             /* when takes should look again; 0: when something happens */
     int64_t trimmed;             /* the log start when it was last looked at */
@@ -205,6 +204,9 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
 const struct queue_policy *led_queue_policy(const struct broker *b, struct led_queue *q);
 /* Does a record that is given up on request, not for its attempts, become a dead letter? */
 bool led_queue_keeps_dead_letters(const struct broker *b, struct led_queue *q);
+/* HTTP workers are no members, so the coordinator learns of their requests from the queue's head.
+ */
+void led_queue_note_worker(const struct broker *b, struct led_queue *q, int32_t session_ms);
 void led_queue_call(struct broker *b, struct led_queue *q); /* opens or saves, if it is time */
 /* Before the queue of a replaced leader is closed. The save is sent at the end of the step. */
 void led_queue_save_last(struct broker *b, struct led_queue *q);

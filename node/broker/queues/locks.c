@@ -41,9 +41,9 @@ void led_queue_locking(const struct broker *b, struct led_queue *q, int64_t lock
 {
     int64_t at_ms = b->now_ms + (lock_ms > QUEUE_LOCK_MS ? 0 : QUEUE_LOCK_SAVE_MS);
 
-    /* A single node has no successor for its locks. The save still shows that the records are
-     * begun, which is less urgent. */
-    if (b->view->nodes_n > 1 && stores_locks(q->name.group))
+    /* A single node has no successor for its locks, but those of HTTP workers prevent a deletion.
+     * The save still shows that the records are begun, which is less urgent. */
+    if ((b->view->nodes_n > 1 || q->settings.session_ms > 0) && stores_locks(q->name.group))
         store_locks(q);
     else
         at_ms = b->now_ms + QUEUE_LOCK_SAVE_MS;

@@ -47,8 +47,6 @@ static void manage_list(const struct broker *b, struct queue_manage *m, const st
     struct wire_queue_manage_response *out = &m->response;
     struct queue_record r;
     out->count = queue_stats(q->core).unfinished;
-    out->has_workers =
-        queue_stats(q->core).held > 0 || !TAILQ_EMPTY(&q->takes) || b->now_ms < q->working_until_ms;
     int64_t most = min_i64(out->count, min_i64(m->request->max_records, LISTED_MAX));
     out->records = arena_zalloc(m->arena, (size_t)most + 1, sizeof *out->records);
     for (int64_t from = max_i64(m->request->offset, 0);

@@ -14,7 +14,8 @@
 #include "base/minmax.h"
 #include "catalogue/groups/view_groups.h"
 #include "policy/webhooks/webhook_group.h"
-#include "wire/group_rename.h"
+
+enum { SESSION_SAVES = 5 }; /* of the head, in each session timeout of an idle HTTP worker */
 
 _Static_assert((int)LADDER_RUNGS_MAX <= (int)QUEUE_DELAYS_MAX, "a queue takes all delays");
 
@@ -84,6 +85,12 @@ static struct queue_time time_of(const struct broker *b)
     return (struct queue_time){b->now_ms, b->time_ms};
 }
 
+void led_queue_note_worker(const struct broker *b, struct led_queue *q, int32_t session_ms)
+{
+    if (q->core && session_ms > 0)
+        queue_note_worker(q->core, b->time_ms + session_ms, session_ms / SESSION_SAVES);
+}
+
 static int16_t opened(struct broker *b, struct led_queue *q, struct slice response)
 {
     ASSERT(!q->core);
@@ -92,6 +99,7 @@ static int16_t opened(struct broker *b, struct led_queue *q, struct slice respon
         return WIRE_E_CORRUPT_MESSAGE;
     q->core =
         queue_open(&state, plog_end_offset(q->partition->log), time_of(b), &b->queues.counters);
+    led_queue_note_worker(b, q, q->settings.session_ms);
     led_queue_locks_opened(b, q);
     queue_copies_opened(b, q);
     led_queue_follow_webhook(b, q);
@@ -155,6 +163,8 @@ static void open_request_put(struct broker *b, struct led_queue *q,
                                                   : p->topic->view->partitions_n,
                               .ordered = settings->ordered};
     memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
+    if (settings->session_ms > 0)
+        head.workers_until_ms = b->time_ms + settings->session_ms;
     q->seeks_start = start < 0 && !settings->must_exist;
     bytes_clear(&q->payload);
     if (q->client->name.n > 0 && q->client->name.n <= GROUP_HOLDER_MAX_BYTES) {
@@ -373,10 +383,9 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
         set_client(b, q, settings->client);
     q->settings = *settings;
     q->settings.client = SLICE_NULL;
-    if (!settings->must_exist) {
+    if (!settings->must_exist)
         q->has_worker = !view_group_webhook(b->view, group, q->name.topic);
-        q->working_until_ms = b->now_ms + WIRE_RENAME_WORKER_IDLE_MS;
-    }
+    led_queue_note_worker(b, q, settings->session_ms);
     q->used_ms = b->now_ms;
     q->is_unrequested = false;
     led_queue_mark(b, q);

@@ -126,6 +126,7 @@ void queue_take_existing(struct broker *b, struct queue_take *take)
     take->settings = q ? q->settings : queue_settings_of(b, &share);
     /* A queue that began now, at the end, would make the group's next worker skip records. */
     take->settings.must_exist = true;
+    take->settings.session_ms = 0;
     take->parts_n = 1;
     queue_take(b, take);
 }

@@ -22,6 +22,7 @@ struct queue_settings {
     bool ordered;        /* by key; a queue that is created with this keeps it */
     bool keeps_trying;   /* attempts are not limited */
     bool must_exist;     /* the queue is not created; the part's error is then QUEUE_E_NO_STATE */
+    int32_t session_ms;  /* for which an HTTP worker counts as running; 0: it is none */
     struct slice client; /* borrowed; the holder's name (usage/account.h); empty: unknown */
 };
 

@@ -507,6 +507,8 @@ static int delete_share_offsets(struct reset *r, const struct reset_topic *t, st
     if (rc != 0)
         return rc;
     const struct wire_delete_share_group_offsets_response *got = response;
+    if (got->error_code == WIRE_E_NON_EMPTY_GROUP && got->error_message.n > 0)
+        return err_set(err, ERR_CONFLICT, "%.*s", SLICE_FMT(got->error_message));
     rc = delete_error(r, got->error_code, SLICE_NULL, err);
     for (int32_t i = 0; rc == 0 && i < got->responses_n; i++)
         rc = delete_error(r, got->responses[i].error_code, t->name, err);

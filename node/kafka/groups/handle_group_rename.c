@@ -172,6 +172,7 @@ static void describe(struct rename_work *w)
 {
     list_positions(w);
     list_topics(w);
+    w->response.workers_ms = queue_offsets_workers_ms(w->coordinator, w->group, SLICE_NULL);
     respond_when_replicated(w);
 }
 

@@ -1,5 +1,7 @@
 /* Describe-, Alter- and DeleteShareGroupOffsets (90 to 92), at the group's coordinator. */
+#include "base/minmax.h"
 #include "broker/coordinators/queue_offsets.h"
+#include "catalogue/groups/http_workers.h"
 #include "group/share.h"
 #include "kafka/queues/share.h"
 
@@ -85,7 +87,8 @@ static struct slice message_of(const struct offsets_work *work, uint32_t i)
 {
     int16_t error = work->request[i].error;
     if (error == WIRE_E_NON_EMPTY_GROUP)
-        return SLICE_LIT("the share group has members; stop them first");
+        return work->why[i] ? slice_str(work->why[i])
+                            : SLICE_LIT("the share group has members; stop them first");
     if (error == WIRE_E_GROUP_ID_NOT_FOUND)
         return SLICE_LIT("no share group has this name");
     return text_or_null(work->why[i]);
@@ -329,6 +332,21 @@ static void delete_respond(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
+static void refuse_workers(const struct coordinator *c, struct request_row *row)
+{
+    struct offsets_work *work = row->work;
+    struct queue_offsets *request = work->request;
+    int64_t left_ms = 0;
+    for (uint32_t i = 0; i < request->items_n; i++)
+        if (!request->item[i].error)
+            left_ms = max_i64(left_ms,
+                              queue_offsets_workers_ms(c, request->group, request->item[i].topic));
+    if (left_ms == 0)
+        return;
+    request->error = WIRE_E_NON_EMPTY_GROUP;
+    work->why[0] = http_workers_refusal(request->group, left_ms, &row->arena);
+}
+
 static void delete_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_delete_share_group_offsets_request *req = row->request;
@@ -345,6 +363,8 @@ static void delete_begin(struct broker *b, struct request_row *row)
     }
     if (c)
         request->error = group_share_idle(c->shard, req->group_id);
+    if (c && !request->error)
+        refuse_workers(c, row);
     offsets_start(b, request, QUEUE_OFFSETS_DELETE);
     offsets_settle(b, row);
 }

@@ -46,6 +46,10 @@ int16_t share_work_begin(const struct broker *b, struct request_row *row, struct
     work->holder = work->take.holder = holder;
     work->settings = queue_settings_of(b, &share);
     work->settings.client = arena_copy(&row->arena, row->conn->holder->name);
+    if (access_is_for_http_client(row) && view_allows(b->view, FEATURE_QUEUE_WORKERS))
+        work->settings.session_ms = share.value[SHARE_SESSION_TIMEOUT]
+                                        ? share.value[SHARE_SESSION_TIMEOUT]
+                                        : b->config.groups.consumer_session_timeout_ms;
     work->may_renew = !share.value[SHARE_NO_RENEWAL];
     work->ack.principal = arena_copy(&row->arena, conn_principal(row->conn));
     work->ack.owner = work->take.owner = work;

@@ -353,13 +353,34 @@ def test_a_killed_rename_is_completed_by_the_next(n: MemberNode) -> None:
     assert INVALID_GROUP_ID not in join_errors(n, "pay-h", topic)
 
 
+def shorten_session(n: Any, group: str, *more: Any) -> None:
+    """The group's HTTP workers then count as stopped after a second."""
+    settings = [{"name": name, "config_operation": 0, "value": value}
+                for name, value in (("share.session.timeout.ms", "1000"), ("share.heartbeat.interval.ms", "200"), *more)]
+    with Client(n, "ada") as ada:
+        ada.call("IncrementalAlterConfigs", {"resources": [{"resource_type": GROUP_RESOURCE, "resource_name": group, "configs": settings}]})
+
+
+def test_a_group_is_deleted_only_when_its_http_workers_have_stopped(n: MemberNode) -> None:
+    topic = "shop.workers"
+    contract(n, topic, retry=["1h"])
+    place(n, topic, 0)
+    settle(n, topic, "pay-running", "acknowledge", take(n, topic, "pay-running")[0])
+    status, problem = send(n, None, "DELETE", "/v1/groups/pay-running")[:2]
+    assert (status, problem["code"]) == (409, "group.not-empty") and 0 < problem["wait_ms"] <= 45000, problem
+    assert "HTTP workers" in writ(n, "group", "reset", "pay-running", "--delete", "--execute", by=BOB, code=1)
+    assert not take(n, topic, "pay-running")
+
+    shorten_session(n, "pay-stopped")
+    settle(n, topic, "pay-stopped", "acknowledge", take(n, topic, "pay-stopped")[0])
+    assert "Deleted" in writ(n, "delete", "group", "pay-stopped", by=BOB)
+
+
 def test_a_rename_moves_a_queue(n: MemberNode) -> None:
     topic = "shop.h"
     contract(n, topic, retry=["1h", "1h"])
     place(n, topic, 0, 1, 2, 3)
-    with Client(n, "ada") as ada:
-        setting = {"name": "share.ordering", "config_operation": 0, "value": "none"}
-        ada.call("IncrementalAlterConfigs", {"resources": [{"resource_type": GROUP_RESOURCE, "resource_name": "pay-i", "configs": [setting]}]})
+    shorten_session(n, "pay-i", ("share.ordering", "none"), ("share.record.lock.duration.ms", "600000"))
     got = take(n, topic, "pay-i")
     settle(n, topic, "pay-i", "acknowledge", got[0])
     settle(n, topic, "pay-i", "release", got[1])
@@ -382,6 +403,7 @@ def test_a_rename_moves_the_copies_that_a_queue_delivers(n: MemberNode) -> None:
     topic = "shop.i"
     contract(n, topic, retry=["1h"])
     place(n, topic, 0, 1)
+    shorten_session(n, "pay-j")
     settle(n, topic, "pay-j", "reject", *take(n, topic, "pay-j").values())
     wait(lambda: send(n, None, "GET", "/v1/topics/shop.i.dead.pay-j")[0] == 200 and len(records(n, "shop.i.dead.pay-j")) == 2)
     writ(n, "topic", "cut", topic, "--before", "end", "--accept", "loses-records")

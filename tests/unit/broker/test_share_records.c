@@ -603,6 +603,46 @@ static void test_the_gateway_needs_no_session(void **state)
     world_free(w);
 }
 
+static void assert_kept_for_workers(struct world *w, uint64_t c)
+{
+    assert_int_equal(delete_group(w, c), WIRE_E_NON_EMPTY_GROUP);
+    assert_int_equal(delete_offsets(w, c), WIRE_E_NON_EMPTY_GROUP);
+    assert_int_equal(world_delete_group(w, "s"), WIRE_E_NON_EMPTY_GROUP);
+}
+
+static void test_the_group_of_http_workers_is_deleted_only_when_they_have_stopped(void **state)
+{
+    (void)state;
+    uint64_t c;
+    struct world *w = open_queue(1, &c);
+    struct member *a = member_new(w, "a");
+    struct wire_queue_acknowledge_request_item item = {a->req.member_id, 0,  0, 0, RENEW,
+                                                       100000,           {0}};
+    assert_acquired(w, take(a, connect_gateway(w), 1)->partitions, "0-0x1");
+    assert_kept_for_workers(w, c);
+
+    /* A long job outlasts the session timeout. */
+    assert_int_equal(settle(a, &item, 1)->item_errors[0], 0);
+    world_run_ms(w, 60000);
+    assert_kept_for_workers(w, c);
+    item.type = ACCEPT;
+    assert_int_equal(settle(a, &item, 1)->item_errors[0], 0);
+
+    /* A worker that finds nothing counts too, also after a reset and a restart. */
+    for (int i = 0; i < 3; i++) {
+        world_run_ms(w, 30000);
+        assert_kept_for_workers(w, c);
+        (void)take(a, connect_gateway(w), 1);
+    }
+    world_run_ms(w, 100);
+    assert_int_equal(alter(w, c, "t", 1), 0);
+    c = restart_node(w);
+    assert_kept_for_workers(w, c);
+    world_run_ms(w, 45000);
+    assert_int_equal(delete_group(w, c), 0);
+    world_free(w);
+}
+
 static void assert_all_denied(struct world *w, int16_t error)
 {
     struct member *a = member_new(w, "a");
@@ -702,6 +742,7 @@ int main(void)
         cmocka_unit_test(test_settings_reach_the_queue),
         cmocka_unit_test(test_the_isolation_level_decides_about_open_and_aborted_records),
         cmocka_unit_test(test_the_gateway_needs_no_session),
+        cmocka_unit_test(test_the_group_of_http_workers_is_deleted_only_when_they_have_stopped),
         cmocka_unit_test(test_permissions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,8 @@
 #include "base/json_write.h"
 #include "base/minmax.h"
 #include "base/random.h"
+#include "catalogue/groups/http_workers.h"
+#include "cli/workers_wait.h"
 #include "commands/records/group/offsets.h"
 #include "commands/records/group/waiting.h"
 #include "commands/records/redrive/exclusion.h"
@@ -19,13 +21,12 @@ enum {
     TROUBLE_MS = 60000,
     SAVE_BATCHES = 32,
     CREATE_STEPS_MAX = 4, /* two topics may be created, and the last step finds the second */
-    WORKER_POLL_MS = 200,
-    WORKER_WAIT_MS = WIRE_RENAME_WORKER_IDLE_MS + 2 * WORKER_POLL_MS,
 };
 
 struct group_state {
     struct slice name;
     bool exists, is_share;
+    int64_t workers_ms;
     struct wire_group_rename_position *position;
     int32_t positions_n;
     struct waiting_topic *topic;
@@ -174,6 +175,7 @@ static int describe(struct rename *r, enum wire_rename_step step, struct group_s
         r->id = got->rename_id;
     g->exists = got->exists;
     g->is_share = got->is_share;
+    g->workers_ms = got->workers_ms;
     g->positions_n = got->positions_n;
     g->position = arena_zalloc(a, (size_t)g->positions_n + 1, sizeof *g->position);
     for (int32_t i = 0; i < g->positions_n; i++) {
@@ -192,48 +194,17 @@ static int describe(struct rename *r, enum wire_rename_step step, struct group_s
 
 /* ---- checks, which change nothing that a group can notice ---- */
 
-static int queue_has_workers(struct rename *r, const struct wire_group_rename_position *queue,
-                             bool *out, struct err *err)
+static int describe_when_stopped(struct rename *r, struct group_state *old, struct err *err)
 {
-    struct wire_queue_manage_request req = wire_queue_manage_request_default;
-    void *response = NULL;
-    int32_t node;
-    req.group_id = r->old.name;
-    req.topic = queue->topic;
-    req.partition = queue->partition;
-    req.offset = -1;
-    int rc = kafka_leader(&r->k, queue->topic, queue->partition, &node, err);
-    if (rc == 0)
-        rc = kafka_call(&r->k, node, WIRE_QUEUE_MANAGE, 0, &req, &response, err);
-    if (rc != 0)
+    struct workers_wait wait = {0};
+    int rc;
+    do
+        rc = describe(r, WIRE_RENAME_DESCRIBE_OLD, old, err);
+    while (rc == 0 && workers_wait_pause(&wait, old->workers_ms));
+    if (rc != 0 || old->workers_ms == 0)
         return rc;
-    const struct wire_queue_manage_response *got = response;
-    *out = got->has_workers;
-    return kafka_error_of("read", got->error_code, "topic", queue->topic, queue->partition, err);
-}
-
-/* Workers over HTTP are not members, so only the leaders know of them. */
-static int check_workers_stopped(struct rename *r, struct err *err)
-{
-    int64_t until_ms = clock_monotonic_ms() + WORKER_WAIT_MS;
-    int rc = 0;
-    for (int32_t i = 0; r->old.is_share && rc == 0 && i < r->old.positions_n;) {
-        int64_t since_ms = 0;
-        bool has_workers = false;
-        do
-            rc = queue_has_workers(r, &r->old.position[i], &has_workers, err);
-        while (kafka_again(&r->k, rc, &since_ms));
-        if (!has_workers)
-            i++;
-        else if (clock_monotonic_ms() < until_ms)
-            clock_pause_ms(WORKER_POLL_MS);
-        else
-            rc = err_set(err, ERR_CONFLICT,
-                         "workers of group %.*s take or hold records. Stop them, and try again "
-                         "when their locks have expired",
-                         SLICE_FMT(r->old.name));
-    }
-    return rc;
+    return err_set(err, ERR_CONFLICT, "%s",
+                   http_workers_refusal(old->name, old->workers_ms, &r->arena));
 }
 
 /* The old name may have been used again since an earlier rename. */
@@ -244,12 +215,7 @@ static bool is_already_done(const struct rename *r)
 
 static int check_groups(struct rename *r, struct err *err)
 {
-    int rc = describe(r, WIRE_RENAME_DESCRIBE_OLD, &r->old, err);
-    if (rc == 0 && r->old.is_share) { /* the workers may have acknowledged more meanwhile */
-        rc = check_workers_stopped(r, err);
-        if (rc == 0)
-            rc = describe(r, WIRE_RENAME_DESCRIBE_OLD, &r->old, err);
-    }
+    int rc = describe_when_stopped(r, &r->old, err);
     if (rc != 0 || is_already_done(r)) /* the new group may be running by now */
         return rc;
     rc = describe(r, WIRE_RENAME_DESCRIBE_NEW, &r->new, err);
@@ -497,7 +463,7 @@ static int move_state(struct rename *r, struct err *err)
 /* A reader over HTTP is no member, and shows only by its commits. */
 static int check_unchanged(struct rename *r, struct group_state *now, struct err *err)
 {
-    int rc = describe(r, WIRE_RENAME_DESCRIBE_OLD, now, err);
+    int rc = describe_when_stopped(r, now, err);
     for (int32_t i = 0; rc == 0 && i < now->positions_n; i++) {
         const struct wire_group_rename_position *p = &now->position[i];
         const struct wire_group_rename_position *copied =
@@ -507,7 +473,7 @@ static int check_unchanged(struct rename *r, struct group_state *now, struct err
             rc = err_set(err, ERR_CONFLICT, "group %.*s is still running. Stop its consumers",
                          SLICE_FMT(r->old.name));
     }
-    return rc != 0 ? rc : check_workers_stopped(r, err);
+    return rc;
 }
 
 /* The deletion of a group would fail for the unfinished records of its queues. For retries that
