@@ -24,7 +24,9 @@ static const struct field team_fields[] = {
      .about = "How to contact the team: an address, channel or page."},
     {"members", FIELD_LIST, AT(team, members), .most = POLICY_LIST_MAX,
      .item_most = POLICY_PRINCIPAL_MAX, .standard = "",
-     .about = "The principals that belong to the team."},
+     .about =
+         "The principals that belong to the team. It is required if the team has members; `[]` "
+         "removes them."},
 };
 
 static const struct field producer_fields[] = {
