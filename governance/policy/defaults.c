@@ -396,6 +396,7 @@ static void choose_once(const struct completion *c, struct contract *now)
         once_keep_earlier_defaults(now, c->stored, has_standard(now, "once.window"),
                                    has_standard(now, "once.replay") &&
                                        has_standard(now, "signing.replay"));
+    once_cover_signatures(now, c->stored);
 }
 
 /* Two defaults would stop the producers of an existing topic, move its keys or give access to it.

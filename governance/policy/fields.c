@@ -378,7 +378,9 @@ static const struct field topic_fields[] = {
      .later = true,
      .about = "The ID by which a record is [stored once](../how-to/exactly-once.md#deduplication). "
               "Default: `header` "
-              "if `once.header` is set, otherwise no deduplication."},
+              "if `once.header` is set, `signature` in a new contract with `signing.required` and "
+              "[several partitions](signatures.md#verification-by-the-broker), and otherwise no "
+              "deduplication."},
     {"once.header", FIELD_TEXT, AT(contract, once.header), .most = POLICY_HEADER_NAME_MAX,
      .standard = "", .later = true,
      .about = "The header that holds the record ID. Each record must carry it, with a value."},

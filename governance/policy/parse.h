@@ -110,6 +110,9 @@ void check_link(struct parse *p, struct link_document *l); /* sets the default o
 /* Checks the group `once`, and sets what was left out of it (once.c). */
 void once_read(struct document_errors *errors, struct contract *c);
 int64_t once_default_window_ms(const struct contract *c);
+/* Gives a file without `once` that requires signatures one that spans its partitions, unless the
+ * `stored` contract (which may be NULL) has done without. */
+void once_cover_signatures(struct contract *now, const struct contract *stored);
 /* Where a file omits once.window or once.replay, a topic keeps the default of earlier releases. */
 void once_keep_earlier_defaults(struct contract *now, const struct contract *stored,
                                 bool omits_window, bool omits_replay);

@@ -41,6 +41,23 @@ void once_keep_earlier_defaults(struct contract *now, const struct contract *sto
         now->once.replay = stored->once.replay;
 }
 
+/* Each partition remembers only its own signatures, so a copy could be stored in another. */
+static bool lets_copies_pass(const struct contract *c)
+{
+    return c->signing.required && c->partitions > 1 && c->once.id == ONCE_NONE;
+}
+
+void once_cover_signatures(struct contract *now, const struct contract *stored)
+{
+    if (!lets_copies_pass(now) || (stored && lets_copies_pass(stored)))
+        return;
+    now->once.id = ONCE_SIGNATURE;
+    now->once.replay = REPLAY_TOPIC;
+    now->once.window_ms = once_default_window_ms(now);
+    if (now->retention.size_bytes < 0) /* see check_retention */
+        now->once.window_ms = min_i64(now->once.window_ms, contract_remembers_ms(now));
+}
+
 static void read_short_form(struct document_errors *errors, struct contract *c)
 {
     enum contract_replay replay = c->signing.replay;

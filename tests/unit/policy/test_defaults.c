@@ -123,6 +123,30 @@ static void test_default_without_meaning_is_skipped(void **state)
     release(&c);
 }
 
+#define SIGNED(partitions, more)                                                                   \
+    TOPIC(BYTES ",'partitions':" partitions ",'signing':{'required':true}" more)
+
+static void test_signatures_are_unique_in_the_topic(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    assert_int_equal(apply(&c, SIGNED("1", ""))->once.id, ONCE_NONE);
+    const struct contract *k = apply(&c, SIGNED("2", ""));
+    assert_true(k->once.id == ONCE_SIGNATURE && k->once.replay == REPLAY_TOPIC);
+    assert_int_equal(k->once.window_ms, contract_remembers_ms(k));
+    assert_stable(&c, SIGNED("2", ""));
+    assert_int_equal(apply(&c, SIGNED("2", ",'retention':{'time':'1m'}"))->once.window_ms, 60000);
+    assert_non_null(apply(&c, SIGNED("2", ",'retention':{'bytes':'1GiB'}")));
+    assert_stable(&c, SIGNED("2", ",'retention':{'bytes':'1GiB'}"));
+    assert_int_equal(apply(&c, SIGNED("2", ",'once':{'header':'id'}"))->once.id, ONCE_HEADER);
+    release(&c);
+
+    c = (struct cluster){0};
+    set_stored(&c, SIGNED("2", ""));
+    assert_int_equal(apply(&c, SIGNED("3", ""))->once.id, ONCE_NONE);
+    release(&c);
+}
+
 static void test_conflict_names_the_policy(void **state)
 {
     struct cluster c = {0};
@@ -309,6 +333,7 @@ int main(void)
         cmocka_unit_test(test_override_that_is_not_written_stays),
         cmocka_unit_test(test_null_counts_as_omitted),
         cmocka_unit_test(test_default_without_meaning_is_skipped),
+        cmocka_unit_test(test_signatures_are_unique_in_the_topic),
         cmocka_unit_test(test_conflict_names_the_policy),
         cmocka_unit_test(test_policy_is_validated),
         cmocka_unit_test(test_malformed_stored_defaults_are_rejected),
