@@ -7,6 +7,7 @@
 #include "mirror/groups.h"
 #include "mirror/jobs.h"
 #include "mirror/other_groups.h"
+#include "mirror/skipping_groups.h"
 
 enum { GROUP_NAME_SHOWN_BYTES = 200 }; /* leaves room for the reason in a problem's detail */
 
@@ -40,6 +41,7 @@ struct follow_offsets {
     struct bounds ends;
     struct map ends_by_topic; /* arrays of struct bound * */
     struct map source_topics; /* by name, from `topics` */
+    struct skipping_groups skipping;
     struct mirror_problem rejection;
     bool needs_stable, is_complete;
 };
@@ -146,12 +148,14 @@ static void end_offsets(struct follow_offsets *f)
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);
     map_free(&f->source_topics);
+    skipping_groups_free(&f->skipping);
     job_end_round(&f->job, f->needs_stable ? MIRROR_MOVE_MS : MIRROR_OFFSETS_MS);
 }
 
 static void on_committed(void *arg)
 {
     struct follow_offsets *f = arg;
+    skipping_groups_note(&f->skipping);
     for (const struct followed_group *g = f->groups; g; g = g->next) {
         const struct wire_offset_commit_response *r = response_of(f, g->commit);
         for (int32_t i = 0; r && i < r->topics_n; i++) {
@@ -187,11 +191,14 @@ static void add_offsets(struct follow_offsets *f, const struct wire_offset_fetch
         if (index < 0 || index >= t->partitions_n)
             continue;
         int64_t end = ends ? ends[index]->offset : link_partition(t->link, index).end_offset;
-        if (p->error_code || end < 0)
+        if (p->error_code || end < 0) {
             miss_partition(f, body->group_id, in->name, p->error_code);
-        else if (p->committed_offset >= 0)
+        } else if (p->committed_offset >= 0) {
             out->partitions[out->partitions_n++] =
                 mirror_commit_item(p, min_i64(p->committed_offset, end));
+            skipping_groups_add_offset(&f->skipping, body->group_id, t, source, index,
+                                       p->committed_offset);
+        }
     }
 }
 
@@ -220,6 +227,7 @@ static void commit_here(void *arg)
         g->commit =
             task_ask_node(t, found->node_id, WIRE_OFFSET_COMMIT, GROUPS_COMMIT_VERSION, body);
     }
+    bounds_request(&f->skipping.source_starts);
     task_then(t, on_committed);
 }
 
@@ -466,6 +474,7 @@ static void begin_offsets(void *arg)
     map_init(&f->groups_by_id, gateway_seed(t->gateway));
     map_init(&f->source_topics, gateway_seed(t->gateway));
     map_init(&f->ends_by_topic, gateway_seed(t->gateway));
+    skipping_groups_begin(&f->skipping, &f->job);
     for (size_t i = 0; i < n; i++)
         f->needs_stable |= topic[i]->link->status.state == LINK_SEALED;
     if (n == 0 || f->job.run->document->groups.n == 0) {
@@ -484,6 +493,7 @@ static void close_offsets(struct job *j)
     struct follow_offsets *f = (struct follow_offsets *)j;
     map_free(&f->known);
     other_groups_free(&f->others);
+    skipping_groups_free(&f->skipping);
     map_free(&f->source_topics);
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);

@@ -10,7 +10,10 @@
 #include "mirror/migrate/follow_schemas.h"
 #include "mirror/migrate/residents.h"
 
-enum { SCHEMA_IDS_COMPARED_MAX = 100 };
+enum {
+    SCHEMA_IDS_PER_STEP = 100,
+    SCHEMA_IDS_MAX_MS = 30000, /* leaves time for the other checks */
+};
 
 /* The stored secret is sent only to the registry for which it was set. */
 static struct slice stored_registry_secret(const struct inspection *x)
@@ -22,31 +25,39 @@ static struct slice stored_registry_secret(const struct inspection *x)
                : SLICE_NULL;
 }
 
-/* Once the link follows schemas, its status names the IDs that collide. */
-static void ask_for_own_ids(struct inspection *x)
+static void ask_for_own_ids(void *owner)
 {
-    const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->link->name);
-    size_t n = view_schemas_n(x->view);
-    if (d && link_follows(&d->document->link, LINK_SCHEMAS))
+    struct inspection *x = owner;
+    size_t n = view_schemas_n(x->view), end = x->same_ids_n + SCHEMA_IDS_PER_STEP;
+    if (x->same_ids_n == n || gateway_now_ms(x->task.gateway) >= x->same_ids_until_ms) {
+        x->after_registry(x);
         return;
-    x->same_ids_n = n < SCHEMA_IDS_COMPARED_MAX ? n : SCHEMA_IDS_COMPARED_MAX;
-    x->same_id = arena_zalloc(&x->task.arena, x->same_ids_n + 1, sizeof(struct registry_reply *));
-    for (size_t i = 0; i < x->same_ids_n; i++) {
-        const struct view_schema *s = view_schema_at(x->view, i);
+    }
+    for (; x->same_ids_n < n && x->same_ids_n < end; x->same_ids_n++) {
+        const struct view_schema *s = view_schema_at(x->view, x->same_ids_n);
         if (s && s->context.n == 0)
-            x->same_id[i] =
+            x->same_id[x->same_ids_n] =
                 registry_ask(&x->registry, arena_printf(&x->task.arena, "/schemas/ids/%d", s->id));
     }
+    registry_then(&x->registry, ask_for_own_ids);
 }
 
+/* Once the link follows schemas, its status names the IDs that collide. */
 void inspect_ask_registry(struct inspection *x, task_step *next)
 {
+    const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->link->name);
     registry_client_open(&x->registry, x->task.gateway, x->link, stored_registry_secret(x), x);
     if (link_follows(x->link, LINK_SCHEMAS) && !x->request.lists_acls)
         x->subjects = registry_ask_list(&x->registry, "/subjects?deleted=true", SIZE_MAX);
-    if (x->subjects)
-        ask_for_own_ids(x);
-    registry_then(&x->registry, next);
+    if (!x->subjects || (d && link_follows(&d->document->link, LINK_SCHEMAS))) {
+        registry_then(&x->registry, next);
+        return;
+    }
+    x->same_id =
+        arena_zalloc(&x->task.arena, view_schemas_n(x->view) + 1, sizeof(struct registry_reply *));
+    x->same_ids_until_ms = gateway_now_ms(x->task.gateway) + SCHEMA_IDS_MAX_MS;
+    x->after_registry = next;
+    registry_then(&x->registry, ask_for_own_ids);
 }
 
 static bool has_registry_topic(const struct inspection *x)

@@ -31,8 +31,10 @@ struct inspection {
     struct task_reply *metadata, *named_topics, *acls, *users, *quotas;
     struct registry_client registry;
     struct registry_reply *subjects; /* NULL: they were not asked for */
-    struct registry_reply **same_id; /* for each of the first schemas here; may be NULL */
-    size_t same_ids_n;
+    struct registry_reply **same_id; /* for each schema here; may be NULL */
+    size_t same_ids_n;               /* that were asked for */
+    int64_t same_ids_until_ms;
+    task_step *after_registry;
     struct inspection_replies settings, local_ends, groups, histories, coordinators, nodes;
     struct start_check *start;
     int32_t topics_n; /* that are selected; -1: unknown */

@@ -185,13 +185,16 @@ static void advance_promoting(struct promote *p, const struct surveyed *t,
 {
     struct job *j = &p->survey.job;
     struct link_status sealed = run_status(t->view, LINK_SEALED);
+    const struct job_note *held = map_get(&p->in.groups->last_notes.by_topic, t->view->name);
     bool when_idle = waits_for_idle(&t->view->link->status);
     bool is_busy = when_idle && !is_idle(p, t, waiting);
     if (sealed.handover.denies_writes && sealed.denial == LINK_DENIAL_ABSENT)
         sealed.denial = LINK_DENIAL_POSSIBLE;
     if (denials_hold_up(p->in.denials, t->view, waiting) || is_busy)
         return;
-    if (!t->local_end)
+    if (held) /* before writes are denied */
+        *waiting = held->waiting;
+    else if (!t->local_end)
         mirror_problem_set(waiting, "link.behind", "the ends of both sides are being compared");
     else if (!is_complete(t, waiting))
         return;

@@ -299,6 +299,18 @@ def front(source: LinkNode) -> Iterator[Any]:
 
 
 @suite("soak")
+def test_a_plan_compares_every_schema_id() -> None:
+    with LinkNode() as old, LinkNode() as n:
+        for i in range(105):
+            schema = record_type(f"Type{i}", "id")
+            assert register(n, f"s{i}", schema) == register(old, f"s{i}", schema)
+        taken = register(n, "mine", '"int"')
+        assert register(old, "theirs", '"string"') == taken
+        said = plan_link(n, old, follow=["schemas"], registry=old.me["admin"])
+        assert f"ID {taken} belongs to another schema" in said and "were not compared" not in said, said
+
+
+@suite("soak")
 def test_a_failing_registry_holds_only_its_records() -> None:
     with LinkNode() as old, LinkNode() as n, front(old) as registry:
         taken = register(n, "mine", '"int"')

@@ -122,10 +122,18 @@ def test_long_exclude_and_start():
         assert n.kcat("-G", "slow", "some.log", "-c", "2", "-q", "-f", "%o ", "-X", "auto.offset.reset=error").stdout == "4 5 "
         assert n.topic_status("some.log")["gaps"] is None
 
+        promote = "link", "promote", "old", "--topic", "some.log", "--accept", "source-writable"
+        node.wait(lambda: (n.topic_status("some.log")["waiting"] or {}).get("code") == "link.start-skips")
+        said = n.command(*promote, "--timeout", "4s", code=1)
+        assert "the group slow would skip the offsets 1 to 3" in said.stdout + said.stderr, said
+
         refusal = n.command("apply", "-f", "-", stdin=document(source, topics, exclude=["some.log"], start=start), code=1)
         assert "/exclude" in refusal.stderr and "some.log is following" in refusal.stderr, refusal
         said = n.command("apply", "-f", "-", stdin=document(source, topics, exclude=["some.named"])).stdout
         assert "does not apply to the 3 topics whose copy has begun" in said, said
+        n.command(*promote, "--timeout", "4s", code=1)
+        there.commit("slow", "some.log", 0, 4)
+        node.wait(lambda: (topic := n.topic_status("some.log"))["state"] == "following" and not topic["waiting"])
         n.await_copy(source, "some.tmp.a")
         assert offsets(n, "some.log") == [4, 5]
         n.command("link", "resync", "old", "--topic", "some.log", "--save", str(Path(n.base, "saved")))
