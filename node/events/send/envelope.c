@@ -116,6 +116,14 @@ static bool lacks_timestamp(const struct json_doc *doc, uint32_t object)
            json_string_is(doc, node, SLICE_LIT("1969-12-31T23:59:59.999Z"));
 }
 
+/* The partition of a record that was read holds for its key only among as many partitions. */
+static bool has_other_layout(const struct send_parser *p, uint32_t object)
+{
+    int64_t partitions_n = 0;
+    return json_int64(&p->doc, json_get(&p->doc, object, "partitions"), &partitions_n) &&
+           partitions_n != p->in->topic->partitions_n;
+}
+
 void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     const struct json_doc *doc = &p->doc;
@@ -137,7 +145,7 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
     else if (!r->value.bytes.p && (tombstone == JSON_FALSE || (was_read && tombstone != JSON_TRUE)))
         r->value = (struct send_data){.bytes = SLICE_LIT("null"), .form = form};
     take_headers(p, r, json_get(doc, object, "headers"));
-    if (!p->partitions_by_key)
+    if (!p->partitions_by_key && !has_other_layout(p, object))
         send_member_partition(p, r, object, "partition");
     if (!was_read || !lacks_timestamp(doc, object))
         send_member_time(p, r, object, "time");

@@ -101,6 +101,28 @@ def test_files_and_partitions(n):
     assert [(r["offset"], r["key"], r["value"]) for r in page(n, "shop.files")["items"]] == [(i, "é", {"id": "é"}) for i in range(3)]
 
 
+def test_a_copy_puts_keys_where_their_later_records_go(n):
+    def places(topic):
+        return sorted({(r["key"], r["partition"]) for r in page(n, topic)["items"]})
+
+    def send_keys(topic, **more):
+        reply = post(n, topic, [{"key": key, "value": {}, **more} for key in "abcdefgh"], envelope="true")
+        assert reply.status < 300, reply.body
+
+    for name, partitions in ("from", 4), ("same", 4), ("more", 7), ("fewer", 2):
+        n.make_topic(f"shop.{name}", partitions=partitions, value=OBJECT)
+    send_keys("shop.from", partition=3)
+    lines = command(n, "read", "shop.from", "--from", "start", "-o", "json")[1].encode()
+    for topic in "shop.same", "shop.more":
+        assert command(n, "send", topic, "--envelope", stdin=lines)[0] == 0
+    assert post(n, "shop.fewer", page(n, "shop.from"), envelope="true").status < 300
+    assert places("shop.same") == places("shop.from")
+    for topic in "shop.more", "shop.fewer":
+        copied = places(topic)
+        send_keys(topic)
+        assert len(copied) == 8 and places(topic) == copied
+
+
 def test_misplaced_members(n):
     n.make_topic("shop.misplaced")
     one = [{"value": 1}]
