@@ -4,7 +4,8 @@
 static const struct cli_option elect_options[] = {
     {"unclean", 0, NULL, "allow a replica that may be missing acknowledged records"},
     {"node", 0, "ID", "with --unclean: elect the replica on this node"},
-    {"accept", 0, "GUARD", "override the named guard: loses-records"},
+    {"accept", 0, "GUARD",
+     "override the named guard: loses-records or prevents-refill; can be repeated"},
     END_OF_OPTIONS,
 };
 static const struct cli_option status_options[] = {
@@ -265,6 +266,8 @@ static const struct cli_command commands[] = {
      "permanently lost. A lagging replica takes over, and acknowledged records that it does not "
      "have are lost. Without --accept, the command only reports which node would be elected and "
      "what each replica holds. The audit log records the election as partition.elect-unclean.\n\n"
+     "If the topic has been backed up, run writ restore --beside instead, which elects a leader "
+     "and refills it before producers can reuse the offsets.\n\n"
      "If replicas have conflicting acknowledged records, the partition has no leader until you "
      "name the replica to keep with --node. Save the records of the other one first: stop its "
      "node and run writ read --data.\n\n"

@@ -72,7 +72,11 @@ int cli_topic_elect(struct cli *c)
     bytes_printf(&path, "/partitions/%s/elect", number);
     query_add(&path, "unclean", cli_flag(c, "unclean") ? "true" : NULL);
     query_add(&path, "node", cli_value(c, "node"));
-    query_add(&path, "accept", cli_value(c, "accept"));
+    struct bytes guards = {0};
+    for (size_t i = 0; cli_value_at(c, "accept", i) != NULL; i++)
+        bytes_printf(&guards, "%s%s", i > 0 ? "," : "", cli_value_at(c, "accept", i));
+    query_add(&path, "accept", guards.n > 0 ? bytes_cstr(&guards) : NULL);
+    bytes_free(&guards);
     int rc = answer_any(c, "POST", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && (a.status < 200 || a.status > 299)) {
         rc = answer_tell(&a);
@@ -148,8 +152,8 @@ int cli_topic_undelete(struct cli *c)
     if (rc == 0 && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0)
-        (void)printf("Topic %s is restored. Its retention applies again, so expired records will "
-                     "be deleted within minutes.\n",
+        (void)printf("Topic %s is restored. Its retention applies again, so expired records stay "
+                     "for at most a day.\n",
                      c->argument[0]);
     const cJSON *impact;
     cJSON_ArrayForEach(impact, cJSON_GetObjectItemCaseSensitive(a.json, "impact"))

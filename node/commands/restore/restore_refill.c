@@ -97,8 +97,10 @@ static int elect(struct restore *r, const struct bound *b, struct err *err)
 {
     struct bytes path = {0};
     struct answer a = {0};
-    bytes_printf(&path, "/v1/topics/%.*s/partitions/%d/elect?unclean=true&accept=loses-records",
-                 SLICE_FMT(b->topic), b->partition);
+    bytes_printf(&path, "/v1/topics/%.*s/partitions/%d/elect?unclean=true", SLICE_FMT(b->topic),
+                 b->partition);
+    /* The partition is held, although the node that responds may not know that yet. */
+    bytes_add_str(&path, "&accept=loses-records,prevents-refill");
     int rc = answer_any(r->c, "POST", bytes_cstr(&path), NULL, &a) != 0
                  ? err_set(err, ERR_UNAVAILABLE, "the cluster does not respond")
              : a.status / 100 != 2 ? fail_with(&a, err)

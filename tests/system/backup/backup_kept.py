@@ -60,7 +60,8 @@ def lose_volume(c: Any, number: int) -> None:
 
 
 def elect(c: Any, topic: str) -> None:
-    node.wait(lambda: c.writ("topic", "elect", topic, "0", "--unclean", "--accept", "loses-records", check=False).returncode == 0)
+    guards = "--accept", "prevents-refill", "--accept", "loses-records"
+    node.wait(lambda: c.writ("topic", "elect", topic, "0", "--unclean", *guards, check=False).returncode == 0)
 
 
 def create_on(c: Any, number: int, *topics: str) -> None:

@@ -38,6 +38,8 @@ def test_a_lost_partition_is_refilled_before_producers_write() -> None:
         c.call("wipe", "3")
         c.call("start", "3")
         wait(lambda: c.http("POST", f"/v1/topics/{TOPIC}/partitions/{lost}/elect?unclean=true")[0] == 422, 120)
+        done = c.writ("topic", "elect", TOPIC, str(lost), "--unclean", "--accept", "loses-records", check=False)
+        assert done.returncode == 1 and "also accept prevents-refill" in done.stderr, done
 
         with subprocess.Popen(["kcat", "-b", c.kafka, "-P", "-t", TOPIC, "-p", str(lost), "-X", "enable.idempotence=true", "-X",
                                "retry.backoff.ms=10"], stdin=subprocess.PIPE, text=True) as producer:
