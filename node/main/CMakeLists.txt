@@ -10,7 +10,7 @@ writ_room(NAME main
           dev/apply.c dev/command.c dev/dead_letters.c dev/directory.c dev/files.c dev/overdue.c dev/process.c dev/rejections.c dev/request.c dev/schemas.c
           conf_open.c conf_removed.c init_addresses.c memory_watch.c conf_report.c expiries.c report.c
           conf_production.c production/certificates.c production/command.c production/options.c production/script.c production/settings.c
-          ${CMAKE_CURRENT_BINARY_DIR}/install_text.c start_identity.c start_failure.c conf_loopback.c
+          ${CMAKE_CURRENT_BINARY_DIR}/install_text.c start_identity.c start_failure.c start_reserve.c conf_loopback.c
           check_references.c rollout.c start.c start_damage.c status.c status_backup.c status_erasure.c status_site.c status_health.c status_waiting.c
   USES doctor survey httpclient otlp gateway recover tlsproxy admin oidc control auditstore identity runtime tierstore api address link decide catalogue policy usage audit cli base
   LIBS yaml-0.1 libcrypto libsodium libuv)

@@ -13,6 +13,7 @@
 #include "main/node.h"
 #include "main/observe.h"
 #include "main/start_failure.h"
+#include "main/start_reserve.h"
 #include "oidc/oidc.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
@@ -189,6 +190,8 @@ static int run(struct node *n, int signal_fd, struct err *err)
     struct pollfd fd[2] = {{.fd = signal_fd, .events = POLLIN},
                            {.fd = n->event_fd, .events = POLLIN}};
     for (;;) {
+        if (!n->config.development)
+            start_reserve_keep(n->folder.dir_fd, n->config.free_space_min_bytes);
         if (poll(fd, 2, memory_watch_step(n)) <= 0)
             continue;
         if (fd[0].revents && !take_signal(signal_fd))
@@ -285,6 +288,7 @@ int serve(const struct config *config)
     if (!rc) {
         log_warnings(config);
         log_limits(config);
+        start_reserve_release(config->data);
         rc = node_start(n, &err);
         if (rc == ERR_IO && n->runtime) /* the recovery of the logs syncs them */
             run_file_fail(n->folder.dir_fd);

@@ -29,7 +29,7 @@ LIMITS = {
     **{name: limit(f"CATALOGUE_{constant}_MAX") for name, constant in COUNTED.items()},
 }
 # The entries of a data directory that a setting or the catalogue's size bounds, or that have a gauge of their own.
-BOUNDED = ("journal", "raft", "catalogue.image", "ledger", "recent-logs", "flows", "audit")
+BOUNDED = ("journal", "raft", "catalogue.image", "ledger", "recent-logs", "flows", "audit", "start-reserve")
 
 
 def file_sizes(root, without=()):

@@ -10,6 +10,7 @@ import tempfile
 from collections.abc import Iterator
 
 from support.namespace import enter_namespace
+from support.ports import port_stem
 from support.serving import Served, run
 
 import node
@@ -86,6 +87,22 @@ def test_a_start_on_a_full_disk_is_tried_again() -> None:
         shell(f"cat /dev/zero >{d}/other 2>/dev/null; truncate -s -24K {d}/other")
         status, why = start(d / "data")
         assert status == 0 or (status == AGAIN and "No space left on device" in why), (status, why)
+
+
+def test_a_node_starts_on_a_disk_that_another_program_has_filled() -> None:
+    enter_namespace()
+    with scratch() as d, mounted("-t tmpfs -o size=100m none", d):
+        kafka = f"127.0.0.1:{port_stem()}1"
+        settings = {"data": d / "data", "free_space_min": "8MiB", "kafka_listen": kafka}
+        for value in "1", "2":  # the second time, with space that the running node has reserved again
+            with Served(**settings) as n:
+                (d / "other").unlink(missing_ok=True)
+                node.wait(lambda: any(f.stat().st_size == 16 * MIB for f in (d / "data").glob("start-reserve")))
+                shell(f"echo {value} | kcat -P -b {kafka} -t t -p 0")
+                n.process.kill()
+            shell(f"cat /dev/zero >{d}/other 2>/dev/null; true")
+        with Served(**settings):
+            assert shell(f"kcat -C -e -q -b {kafka} -t t").split() == ["1", "2"]
 
 
 def test_a_socket_that_cannot_be_replaced_names_the_cause() -> None:
