@@ -228,6 +228,11 @@ groups:
         expr: writ_catalogue_state_bytes > 120 * 1024 * 1024 or writ_catalogue_state_bytes - writ_catalogue_erasure_bytes > 60 * 1024 * 1024
         labels: {severity: ticket}
         annotations: {summary: "the catalogue is at more than three quarters of a limit, with {{ $value | humanize1024 }}B"}
+      - alert: WritFinding
+        expr: max by (job, code) (writ_findings{severity="critical"} or writ_findings{code=~".+[.]expires|limit.approaching"}) > 0
+        for: 2h
+        labels: {severity: ticket}
+        annotations: {summary: "writ doctor reports {{ $labels.code }}"}
       - alert: WritBackupOld
         expr: min by (job) (writ_backup_age_seconds) > 26 * 3600
         for: 5m
@@ -379,6 +384,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} keeps rebalancing: its members are slow, or keep joining and leaving"}
+      - alert: RetriesOverdue
+        expr: max by (job, topic) (writ_retry_overdue_seconds) > 3600
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "a record in {{ $labels.topic }} has been due for {{ $value | humanizeDuration }}"}
       - alert: GroupHasDeadLetters
         expr: sum by (job, group, topic) (writ_retry_dead_records) > 0
         for: 1m

@@ -1,7 +1,9 @@
 #include "broker/quarantine_report.h"
 #include "alarm/table.h"
+#include "base/minmax.h"
 #include "broker/partitions/kept_records.h"
 #include "broker/partitions/once/reused.h"
+#include "broker/partitions/retry_delay.h"
 #include "broker/partitions/unread.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/kept_records.h"
@@ -117,6 +119,32 @@ void quarantine_report_add_retries(const struct broker *b, struct metric_set *ou
         const struct topic_row *t = it.value;
         if (view_is_ladder(t->view) && has_limit(t))
             metric_add(out, report_quarantine(b, t).at_risk, &t->name, 1);
+    }
+}
+
+/* Unlike a group's lag, this does not need a committed offset or a member. */
+static int64_t retry_overdue_ms(const struct broker *b, const struct topic_row *t)
+{
+    int64_t longest_ms = 0;
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        struct partition *p = t->partition[i];
+        if (!p || !p->lead)
+            continue;
+        int64_t first = kept_records_estimate_first(b, p);
+        int64_t came_ms =
+            unread_count(b, p, first, p->high_watermark) > 0 ? oldest_arrival_ms(b, p, first) : -1;
+        if (came_ms > 0)
+            longest_ms = max_i64(longest_ms, b->time_ms - came_ms - retry_wait_ms(b, p));
+    }
+    return longest_ms;
+}
+
+void quarantine_report_add_overdue(const struct broker *b, struct metric_set *out)
+{
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_name, &it);) {
+        const struct topic_row *t = it.value;
+        if (view_is_rung(t->view) && !t->view->deleted && site_originates(&b->view->site))
+            metric_add(out, (double)retry_overdue_ms(b, t) / 1000, &t->name, 1);
     }
 }
 

@@ -27,6 +27,8 @@ void quarantine_report_add(const struct broker *b, enum quarantine_gauge gauge,
                            struct metric_set *out);
 /* Adds the partitions at risk of each retry or dead-letter topic that has a limit. */
 void quarantine_report_add_retries(const struct broker *b, struct metric_set *out);
+/* Adds for each retry topic how long its oldest unprocessed record has been due. */
+void quarantine_report_add_overdue(const struct broker *b, struct metric_set *out);
 void quarantine_report_alarms(const struct broker *b, struct alarms *out);
 
 #endif

@@ -77,8 +77,8 @@ def test_alarms_are_made_of_metrics():
     assert len(expressions) > 25
     if shutil.which("promtool"):
         subprocess.run(["promtool", "check", "rules", rules], check=True)
-        subprocess.run(["promtool", "test", "rules", os.path.join(node.ROOT, "tests", "system", "queue_alarms.yaml")], check=True)
-        subprocess.run(["promtool", "test", "rules", os.path.join(node.ROOT, "tests", "system", "link_alarms.yaml")], check=True)
+        for name in "queue", "link", "finding":
+            subprocess.run(["promtool", "test", "rules", os.path.join(node.ROOT, "tests", "system", f"{name}_alarms.yaml")], check=True)
 
 
 def test_health_and_status():

@@ -256,7 +256,7 @@ def test_queues() -> set[str]:
 
 
 @suite("soak")
-@fires("DeadLettersAtRisk", "WritKeptRecordsNearlyFull", "WritKeptRecordsFull")
+@fires("DeadLettersAtRisk", "RetriesOverdue", "WritKeptRecordsNearlyFull", "WritKeptRecordsFull")
 def test_kept_records() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p:
         declare(n, topic("jobs", retry=["1s"], retention={"time": "1s"}),
@@ -265,6 +265,9 @@ def test_kept_records() -> set[str]:
         p.fire("WritKeptRecordsFull", by=lambda: n.produce("jobs.dead.g", ["x" * 15000], *REASON))
         writ(n, "topic", "cut", "jobs.dead.g", "--before", "end", "--accept", "loses-records")
         p.end("WritKeptRecordsFull")
+        p.fire("RetriesOverdue", by=lambda: n.produce("jobs.retry-1.g", ["x"], *REASON))  # the group has no offset and no member
+        commit(n, "g", {"jobs.retry-1.g": 1})
+        p.end("RetriesOverdue")
         apply(n, {"kind": "Policy", "name": "brief", "prefix": "jobs", "retention": {"max": "60s"}})
         p.fire("DeadLettersAtRisk", by=lambda: n.produce("jobs.dead.g", ["x"], *REASON))
         return p.fired
@@ -461,6 +464,21 @@ def test_clocks_and_certificates() -> set[str]:
             return p.fired
 
 
+@needs("prometheus")
+@fires("WritFinding")
+def test_a_backup_that_has_never_completed() -> set[str]:
+    with node.Node() as n:
+        for finding in n.http("GET", "/v1/findings")[1]["items"]:
+            writ(n, "doctor", "accept", finding["code"], "--all", "--reason", "a test")
+        with Prometheus(n.status["nodes"][0]["admin"], findings=True) as p:
+            p.scrape()
+            p.fire("WritFinding", by=lambda: writ(n, "doctor", "revoke", "backup.missing"))
+            writ(n, "backup", f"{n.base}/backup")
+            p.end("WritFinding")
+            return p.fired
+
+
+@suite("soak")
 @needs("prometheus")
 @fires("WritErasurePending")
 def test_an_erasure_that_no_standby_confirms() -> set[str]:

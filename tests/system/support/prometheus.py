@@ -21,6 +21,7 @@ RULES = Path(node.ROOT, "deploy/alarms.yaml")
 # Thresholds that a test cannot wait for or afford to reach: (as shipped, as tested).
 LOWERED = {
     "WritTransactionHoldsReaders": ("> 1200", "> 2"),
+    "RetriesOverdue": ("> 3600", "> 20"),
     "WritCompactionLate": ("> 60000", "> 2000"),
     "WritTierStoreFails": ("> 60", "> 3"),
     "WritTierUploadsBehind": ("> 300", "> 8"),
@@ -36,8 +37,10 @@ def rule_groups() -> list[Any]:
     return list(yaml.safe_load(RULES.read_text("utf-8"))["groups"])
 
 
-def quickened() -> str:
+def quickened(findings: bool) -> str:
     groups = rule_groups()
+    for group in groups:  # test clusters have no logins and no backup, which are critical findings
+        group["rules"] = [rule for rule in group["rules"] if findings or rule["alert"] != "WritFinding"]
     for rule in (rule for group in groups for rule in group["rules"]):
         rule.pop("for", None)
         if rule["alert"] in LOWERED:
@@ -51,12 +54,12 @@ def quickened() -> str:
 class Prometheus:
     """with Prometheus(admin URL, ...) as p. On exit, it has shown that every rule could be evaluated."""
 
-    def __init__(self, *urls: str) -> None:
+    def __init__(self, *urls: str, findings: bool = False) -> None:
         self.directory = Path(tempfile.mkdtemp(prefix="writ-prometheus-"))
         self.address = f"127.0.0.1:{port_stem()}1"
         self.targets = [url.removeprefix("http://") for url in urls]
         self.fired: set[str] = set()
-        (self.directory / "alarms.yaml").write_text(quickened(), "utf-8")
+        (self.directory / "alarms.yaml").write_text(quickened(findings), "utf-8")
         (self.directory / "prometheus.yml").write_text(yaml.safe_dump({
             "global": {"scrape_interval": "1s", "evaluation_interval": "500ms"}, "rule_files": ["alarms.yaml"],
             "scrape_configs": [{"job_name": "writ", "static_configs": [{"targets": self.targets}]}]}), "utf-8")
