@@ -60,6 +60,8 @@ int answer_tell(const struct answer *a)
                         "Create a new one with writ token add. For a team's token, any member of "
                         "the team can do that.",
                         detail);
+    if (a->status == 401 && strcmp(code, "token.ended") == 0)
+        return cli_fail(CLI_REFUSED, "%s", detail);
     if (a->status == 401)
         return cli_fail(CLI_REFUSED,
                         "%s\n"
