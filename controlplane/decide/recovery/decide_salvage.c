@@ -3,9 +3,62 @@
 #include "decide/recovery/decisions.h"
 
 #include "base/codec.h"
+#include "catalogue/document_row.h"
+#include "catalogue/masks/view_personal.h"
 #include "decide/placing.h"
 #include "decide/recovery/recover.h"
 #include "decide/standby/standby.h"
+
+#define DENY_DESCRIPTION                                                                           \
+    "A recovery has lost this topic's contract, and any mask with it. Apply a contract and run "   \
+    "writ restore --open, or delete this Grant."
+
+static struct slice name_by_id(struct plan *p, const struct topic_id *id)
+{
+    struct bytes text = {0};
+    bytes_add_str(&text, "recovered-");
+    hex_add(&text, slice_of(id->bytes, sizeof id->bytes));
+    struct slice name = arena_copy(&p->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return name;
+}
+
+/* Nobody knows what the topic's contract hid, or which denies named the topic. */
+static void deny_reading(struct plan *p, const struct topic_id *id, struct slice topic)
+{
+    struct slice *item = arena_zalloc(&p->arena, 3, sizeof *item);
+    struct document *d = arena_zalloc(&p->arena, 1, sizeof *d);
+    item[0] = SLICE_LIT("*");
+    item[1] = SLICE_LIT("read");
+    item[2] = topic;
+    d->kind = DOCUMENT_GRANT;
+    d->grant = (struct grant){.name = name_by_id(p, id),
+                              .description = SLICE_LIT(DENY_DESCRIPTION),
+                              .principals = {&item[0], 1},
+                              .operation_names = {&item[1], 1},
+                              .operations = 1U << ACCESS_READ,
+                              .topics = {&item[2], 1},
+                              .deny = true};
+    d->name = d->grant.name;
+    plan_note_grants_narrowed(p);
+    (void)plan_put_document(p, d);
+}
+
+void salvage_end_denies(struct plan *p)
+{
+    size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        const struct grant *g = &d->document->grant;
+        if (!slice_eq_str(g->description, DENY_DESCRIPTION) || g->topics.n != 1 ||
+            !view_contract_origin(p->v, view_topic_live(p->v, g->topics.item[0])))
+            continue;
+        struct row row = document_row(d->kind, d->name);
+        facts_delete(&p->facts, &row, d->version);
+        plan_change(p, "delete", d->kind, d->name, d->document, NULL);
+        plan_note_grants_narrowed(p);
+    }
+}
 
 static struct slice saved_name(const struct catalogue_salvage *s, const struct topic_id *id)
 {
@@ -19,16 +72,11 @@ static struct slice saved_name(const struct catalogue_salvage *s, const struct t
 static struct slice choose_name(struct plan *p, const struct topic_id *id)
 {
     struct slice name = saved_name(p->r->recovery->salvage, id);
-    struct bytes text = {0};
     char why[128];
     if (name.p && (slice_eq_str(name, VIEW_GROUPS_TOPIC) || plan_name_ok(name, why)) &&
         !view_topic_live(p->v, name) && !topic_collision(p, name).p)
         return name;
-    bytes_add_str(&text, "recovered-");
-    hex_add(&text, slice_of(id->bytes, sizeof id->bytes));
-    name = arena_copy(&p->arena, bytes_slice(&text));
-    bytes_free(&text);
-    return name;
+    return name_by_id(p, id);
 }
 
 static void put_topic(struct plan *p, const struct topic_id *id)
@@ -44,6 +92,9 @@ static void put_topic(struct plan *p, const struct topic_id *id)
     facts_put(&p->facts, &topic, 0);
     facts_put_any(&p->facts, &retention);
     topic_put_claim(p, name);
+    /* A standby gets the contract from its primary. */
+    if (!slice_eq_str(name, VIEW_GROUPS_TOPIC) && site_role_leads(p->v->site.status.role))
+        deny_reading(p, id, name);
 }
 
 /* Adds what the catalogue lacks of the first n partitions of a topic. */
@@ -72,8 +123,6 @@ void decide_salvage(struct plan *p)
     const struct view_node *node = &p->r->recovery->salvage->node;
     const struct recover_node *own = p->r->recovery->survivor;
     plan_set_action(p, "catalogue.salvage");
-    plan_set_target(
-        p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     if (!view_node_by_id(p->v, node->id))
         node_awaited(p, node);
     for (size_t i = 0; i < own->replicas_n; i++) {
@@ -82,4 +131,6 @@ void decide_salvage(struct plan *p)
             memcmp(x->topic.bytes, x[1].topic.bytes, sizeof x->topic.bytes) != 0)
             complete_topic(p, &x->topic, x->partition + 1);
     }
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
 }

@@ -5,6 +5,7 @@
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/values.h"
 #include "decide/decisions.h"
+#include "decide/recovery/decisions.h"
 #include "decide/restore/restoring.h"
 
 void returns_put(struct plan *p, const struct topic_return *added, size_t n)
@@ -196,6 +197,7 @@ static void end_refill(struct plan *p)
 void hold_open(struct plan *p)
 {
     plan_set_action(p, "restore.open");
+    salvage_end_denies(p);
     plan_set_target(
         p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     bool is_awaited = awaits_refill(p);

@@ -3,6 +3,7 @@
 #include "../../../lib/expected_failure.h"
 #include "../cluster.h"
 
+#include "catalogue/access/view_permits.h"
 #include "catalogue/internal.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/schemas/subjects.h"
@@ -329,6 +330,57 @@ static void test_lost_schema_ids_are_not_assigned_again(void **state)
     world_close(&w);
 }
 
+static bool may_read(struct world *w, const char *topic)
+{
+    const struct caller reader = {.via = CALLER_SCRAM_SHA_512, .principal = "ana"};
+    const struct view *v = catalogue_view(w->a);
+    bool may = view_permits_client(v, &reader, (struct access_need){ACCESS_READ, ACCESS_TOPIC},
+                                   slice_str(topic));
+    view_unref(v);
+    return may;
+}
+
+static void test_a_topic_that_lost_its_contract_stays_closed(void **state)
+{
+    (void)state;
+    static const char nameless[] = "recovered-02000000000000000000000000000000";
+    const struct recover_replica log[] = {{.topic = {{1}}}, {.topic = {{2}}}};
+    const struct recover_node own = {.id = 1, .replica = log, .replicas_n = 2};
+    const struct salvaged_name name = {.id = {{1}}, .name = SLICE_LIT("named")};
+    struct bytes audit = {0}, image = {0};
+    struct world w;
+    world_open(&w);
+    world_must(&w,
+               "[" TEAM("t") ",{\"kind\":\"Grant\",\"name\":\"lake\",\"principals\":[\"ana\"],"
+                             "\"operations\":[\"read\"],\"topics\":[\"*\"]}]",
+               true);
+    struct request *r = request_accepting(world_request(&w, REQUEST_ACCESS), "no-administrator");
+    r->access.enforce = true;
+    cluster_do(&w, r, true);
+    const struct catalogue_salvage salvage = {.node.id = 1, .name = &name, .names_n = 1};
+    r = world_request(&w, REQUEST_RECOVER);
+    assert_int_equal(
+        recover_catalogue(
+            w.a, &(struct recovery){.salvage = &salvage, .survivor = &own, .survivors_n = 1}, r,
+            &audit, NULL),
+        0);
+    catalogue_snapshot(w.a, &image);
+    assert_int_equal(catalogue_restore(w.a, bytes_slice(&image), NULL), 0);
+    recover(&w, &(struct recovery){.survivor = &own, .survivors_n = 1, .first_voter = 1});
+    cluster_unfence(&w, 1);
+    restore_step(&w, RESTORE_STEP_OPEN, SLICE_NULL);
+    assert_true(may_read(&w, "other") && !may_read(&w, "named") && !may_read(&w, nameless));
+
+    world_must(&w, "[" BYTES_TOPIC("named", ",\"retention\":{\"time\":\"forever\"}") "]", true);
+    assert_false(may_read(&w, "named"));
+    restore_step(&w, RESTORE_STEP_OPEN, SLICE_NULL);
+    assert_true(may_read(&w, "named") && !may_read(&w, nameless));
+    request_free(r);
+    bytes_free(&audit);
+    bytes_free(&image);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +392,7 @@ int main(void)
         cmocka_unit_test(test_an_election_that_no_survivor_shows),
         cmocka_unit_test(test_a_rewind_lowers_the_last_change),
         cmocka_unit_test(test_lost_schema_ids_are_not_assigned_again),
+        cmocka_unit_test(test_a_topic_that_lost_its_contract_stays_closed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
