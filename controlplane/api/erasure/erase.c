@@ -74,19 +74,29 @@ static struct search_ranges unread_offsets(const struct view *v, const struct se
 
 /* The epoch and the timestamp of such a record are unknown, so its range matches any that it can
  * have. The catalogue adds the history, which keeps the range from other records in copies. */
+static void add_by_offset(struct search_finding *f, const struct search_ranges *offsets,
+                          int64_t below, int64_t now_ms)
+{
+    for (size_t i = 0; i < offsets->n && offsets->item[i].first < below; i++)
+        search_ranges_add(&f->ranges,
+                          (struct erased_range){.first = offsets->item[i].first,
+                                                .last = min_i64(offsets->item[i].last, below - 1),
+                                                .leader_epoch = ERASED_EPOCH_UNKNOWN,
+                                                .min_timestamp = -1,
+                                                .max_timestamp = now_ms});
+    search_ranges_sort(&f->ranges);
+}
+
+/* Also adds those below the log start, which backups and dead letters can outlive. */
 static void add_unread_offsets(struct api_ctx *x, struct erase_call *c, int64_t now_ms,
                                const struct search_ranges *unread)
 {
     struct search_place *p = &c->search.place[0];
     const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
-    for (size_t i = 0; i < unread->n; i++)
-        search_ranges_add(&p->found.ranges,
-                          (struct erased_range){.first = unread->item[i].first,
-                                                .last = unread->item[i].last,
-                                                .leader_epoch = ERASED_EPOCH_UNKNOWN,
-                                                .min_timestamp = -1,
-                                                .max_timestamp = now_ms});
-    search_ranges_sort(&p->found.ranges);
+    add_by_offset(&p->found, unread, INT64_MAX, now_ms);
+    struct search_ranges absent = offsets_without(&p->asked, &p->found.ranges);
+    add_by_offset(&p->found, &absent, p->found.start.offset, now_ms);
+    search_ranges_free(&absent);
     if (t && unread->n && p->found.coverage != SEARCH_TIER_FAILED)
         search_gaps_add(&c->gaps, x->arena,
                         (struct search_gap){

@@ -274,16 +274,26 @@ def test_offsets_and_their_copies(n: TierNode) -> None:
 
 
 def test_offsets_that_were_cut(n: TierNode) -> None:
-    n.make_topic("shop.leak", value=OBJECT)
-    write(n, "shop.leak", {"mail": "cut-secret"}, {"n": 1})
-    n.command("topic", "cut", "shop.leak", "--partition", "0", "--before", "1", *LOSES)
-    words = ("shop.leak", "--partition", "0", "--offsets")
-    assert preview(n, *words, "1") == {"shop.leak/0": "1"}
-    assert "were cut or have expired" in n.command("erase", *words, "0-1", *LOSES, code=1).stderr
-    assert files_with("cut-secret", n.data)
-    report = json.loads(n.command("erase", *words, "0", *LOSES, "--accept", "incomplete", "-o", "json").stdout)
-    assert [g["reason"] for g in report["not_covered"]] == ["deleted"], report
-    assert not files_with("cut-secret", n.data) and offsets(n, "shop.leak") == [1]
+    dead, records = "shop.leak.dead.g", [{"mail": "cut-secret"}, {"mail": "only-cut"}, {"n": 2}]
+    n.make_topic("shop.leak", value=OBJECT, retry=["100ms"])
+    write(n, "shop.leak", *records)
+    for offset, record in enumerate(records):
+        hand_back(n, dead, record, f"shop.leak/0/{offset}")
+    with Place() as place:
+        save = (place / "b", "--topic", "shop.leak", "--topic", dead)
+        backup(n, *save)
+        n.command("topic", "cut", "shop.leak", "--partition", "0", "--before", "2", *LOSES)
+        backup(n, *save)
+        words = ("shop.leak", "--partition", "0", "--offsets")
+        assert preview(n, *words, "2") == {"shop.leak/0": "2", f"{dead}/0": "2"}
+        assert "were cut or have expired" in n.command("erase", *words, "0-2", *LOSES, code=1).stderr
+        assert files_with("cut-secret", n.data) and len(files_with("cut-secret", place / "b")) >= 2
+        report = json.loads(n.command("erase", *words, "0", *LOSES, "--accept", "incomplete", "-o", "json").stdout)
+        assert [g["reason"] for g in report["not_covered"]] == ["deleted"], report
+        assert not files_with("cut-secret", n.data) and (offsets(n, "shop.leak"), offsets(n, dead)) == ([2], [1, 2])
+        backup(n, *save)
+        assert not files_with("cut-secret", place / "b") and len(files_with("only-cut", place / "b")) >= 2
+        n.command("erase", "give-up", place / "b")
 
 
 def test_copies_of_an_offset_that_was_used_again(n: TierNode) -> None:
