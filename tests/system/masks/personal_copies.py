@@ -13,6 +13,7 @@ from support.link_node import LinkCluster, LinkNode
 from support.markers import find, marker
 from support.masked_shop import SCHEMAS, VISIBLE, contract, encode
 from support.standby_node import SiteNode, pair
+from support.users import writ_as
 from support.webhook_receiver import apply
 
 import node
@@ -138,6 +139,17 @@ def test_a_restore_keeps_the_mask() -> None:
         assert "secret" not in n.kcat("-C", "-t", "shop.t", "-e", "-q").stdout
         delete()
         restore("all")
+
+        # An administrator needs no clearance to restore a log that starts within a batch, or that is empty.
+        token = uncleared_administrator(n)
+        n.produce("shop.t", [value] * 3, "-X", "linger.ms=500")
+        n.command("topic", "cut", "shop.t", "--before", "2", "--accept", "loses-records")
+        n.command("topic", "cut", dead, "--before", "end", "--accept", "loses-records")
+        n.command("backup", f"{n.base}/cut")
+        delete()
+        done = writ_as(n, token, "restore", f"{n.base}/cut", "--beside", "--topic", "shop.t")
+        assert done.returncode == 0, done.stderr
+        assert n.records("shop.t", "%o") == ["2", "3"]
 
 
 @suite("soak")
