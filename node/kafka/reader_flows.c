@@ -96,6 +96,10 @@ void reader_flows_acquired(struct broker *b, const struct request_row *row, stru
                          .client_id = row->header.client_id};
     if (is_reader(row->conn))
         broker_flows_count(b, t->view, id, counts);
+    else if (row->conn && row->conn->by_gateway && webhook_name_of_group(group).n == 0)
+        broker_flows_count(b, t->view,
+                           (struct flow_id){.kind = FLOW_HTTP_READER, .principal = id.principal},
+                           counts);
     id.kind = FLOW_GROUP;
     id.name = group;
     broker_flows_count(b, t->view, id, (struct flow_counts){0});

@@ -118,11 +118,15 @@ def check_every_use_counts(n: Any) -> None:
             return n.events(*call, headers=login, admin=True)
 
         node.wait(lambda who=name: use() and who not in unused(), 60, use)
+    worker = {"Authorization": "Basic " + base64.b64encode(b"worker:a long password").decode()}
+    assert n.events("POST", f"{path}/queues/second/take?wait=30s", headers=worker, admin=True).json["items"]
+    assert "worker" in [r["name"] for r in flows(n, "shop.jobs")["http_readers"]]
     with Receiver() as receiver:
         apply(n, receiver.hook("h", "shop.jobs"))
         assert unused() == {"idle"}
         n.produce("shop.jobs", ["{}"], "-H", "id=2")
         node.wait(lambda: receiver.of("h"))
+        assert "admin" not in [r["name"] for r in flows(n, "shop.jobs")["http_readers"]]
         writ(n, "delete", "webhook", "h")
     assert unused() == {"idle"}
 
