@@ -87,6 +87,7 @@ bool audit_concerns(const struct json_doc *doc, struct slice target, struct aren
         if (audit_document_covers(doc, json_get(doc, i, "old"), target, a) ||
             audit_document_covers(doc, json_get(doc, i, "new"), target, a))
             return true;
-    return has_value(doc, in_detail(doc, "topics_of_approval"), target) ||
+    return audit_document_covers(doc, in_detail(doc, "token"), target, a) ||
+           has_value(doc, in_detail(doc, "topics_of_approval"), target) ||
            impact_names(doc, target, a);
 }

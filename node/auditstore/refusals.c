@@ -174,11 +174,15 @@ static struct waiting *place_of(struct refusals *r, struct waiting *w)
     return &r->waiting[r->n++];
 }
 
+/* The column `action` has "ACTION REQUEST", or only the request, as release 0.7.0 stores it. */
 void refusals_add(struct refusals *r, const struct refusal *refusal)
 {
     const struct slice action = audit_action_of_request(refusal->action);
+    char both[128];
+    (void)snprintf(both, sizeof both, "%.*s %.*s", SLICE_FMT(action), SLICE_FMT(refusal->action));
+    const struct slice stored = slice_eq(action, refusal->action) ? action : slice_str(both);
     const struct slice text[TEXTS] = {
-        refusal->principal,     refusal->via,  refusal->address, action,
+        refusal->principal,     refusal->via,  refusal->address, stored,
         refusal->target,        refusal->code, refusal->detail,  refusal->reason,
         refusal->correlation_id};
     struct waiting w = {.first_ms = refusal->time_ms};
@@ -207,7 +211,10 @@ static void sql_attempts(sqlite3_context *context, int n, sqlite3_value **argume
 {
     const char *request = (const char *)sqlite3_value_text(argument[0]);
     const char *action = (const char *)sqlite3_value_text(argument[1]);
+    const char *space = request ? strchr(request, ' ') : NULL;
     (void)n;
+    if (space)
+        request = space + 1;
     sqlite3_result_int(context, request && action &&
                                     audit_request_attempts(slice_str(request), slice_str(action)));
 }
@@ -281,8 +288,13 @@ static void put_row(const struct refusals *r, sqlite3_stmt *s, struct bytes *out
     json_member_int(&w, "node", r->node_id);
     bool done = slice_eq_str(column_text(s, CODE), done_code);
     json_member_cstr(&w, "result", done ? "done" : "refused");
-    for (int i = 0; i < TEXTS; i++)
-        json_member_text(&w, names[i], done && i == CODE ? SLICE_LIT("") : column_text(s, i));
+    for (int i = 0; i < TEXTS; i++) {
+        struct slice text = done && i == CODE ? SLICE_LIT("") : column_text(s, i);
+        const uint8_t *space = i == ACTION ? slice_find(text, ' ') : NULL;
+        if (space)
+            text.n = (size_t)(space - text.p);
+        json_member_text(&w, names[i], text);
+    }
     json_member_int(&w, "times", sqlite3_column_int64(s, TEXTS + 3));
     json_member_time(&w, "last_at", sqlite3_column_int64(s, TEXTS + 2));
     json_end_object(&w);

@@ -172,6 +172,10 @@ static void print_effects(struct entries *e, uint32_t entry)
                           SLICE_FMT(title));
     }
     print_documents(e, detail, seq);
+    uint32_t token = json_get(doc, detail, "token");
+    if (json_type(doc, token) == JSON_OBJECT)
+        (void)fprintf(stderr, "%.*s: token %.*s\n", SLICE_FMT(seq),
+                      SLICE_FMT(json_raw(doc, token)));
     if (json_get(doc, detail, "access_omitted") != JSON_NONE ||
         json_get(doc, detail, "documents_omitted") != JSON_NONE)
         (void)fprintf(stderr, "%.*s: and more; see -o json\n", SLICE_FMT(seq));

@@ -198,6 +198,24 @@ static bool is_free(struct plan *p)
     return old || make_room(p);
 }
 
+/* A token needs no Grant, so no other audit record tells what it permits. */
+static void tell_token(struct plan *p, const struct view_token *t)
+{
+    struct json_writer w;
+    plan_add_detail(p, ",\"token\":");
+    plan_detail_writer(p, &w);
+    json_begin_object(&w);
+    json_member_text(&w, "principal", t->principal);
+    json_member_cstr(&w, "role", access_role_name(t->bounds.role));
+    json_name(&w, "topics");
+    json_begin_array(&w);
+    for (size_t i = 0; i < t->bounds.topics_n; i++)
+        json_put_string(&w, t->bounds.topics[i]);
+    json_end_array(&w);
+    json_member_time_if(&w, "expires_at", t->expires_ms > 0, t->expires_ms);
+    json_end_object(&w);
+}
+
 void decide_token_add(struct plan *p)
 {
     const struct request *r = p->r;
@@ -219,6 +237,18 @@ void decide_token_add(struct plan *p)
     row.cell[ACCESS_TOKEN_BY].b = r->principal;
     facts_put(&p->facts, &row, rev);
     sponsors_note_token(p, r->name);
+
+    struct slice topics[TOKEN_TOPICS_MAX];
+    struct view_token made = {.principal = row.cell[ACCESS_TOKEN_PRINCIPAL].b,
+                              .bounds = {.role = role, .topics = topics},
+                              .expires_ms = row.cell[ACCESS_TOKEN_EXPIRES].i};
+    for (struct slice rest = row.cell[ACCESS_TOKEN_TOPICS].b; rest.n > 0;) {
+        const uint8_t *end = slice_find(rest, '\n');
+        const size_t n = end ? (size_t)(end - rest.p) : rest.n;
+        topics[made.bounds.topics_n++] = slice_of(rest.p, n);
+        rest = slice_from(rest, n + (end != NULL));
+    }
+    tell_token(p, &made);
 }
 
 /* The row remains without a role, so that a client presenting the token learns that it was
@@ -236,6 +266,7 @@ void decide_token_revoke(struct plan *p)
         return;
     }
     plan_revoke_token(p, t);
+    tell_token(p, t);
 }
 
 void plan_revoke_token(struct plan *p, const struct view_token *t)

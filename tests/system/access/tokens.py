@@ -82,6 +82,11 @@ def test_roles_count_on_all_nodes(c):
     for action in "delete", "deleteTopic":  # a rejection is found by its action, and by its request
         [denied] = json.loads(c.writ("audit", "--action", action, "--target", "other.orders", "-o", "json").stdout)["items"]
         assert (denied["action"], denied["result"]) == ("delete", "refused"), denied
+    assert not json.loads(c.writ("audit", "--action", "deleteTeam", "--target", "other.orders", "-o", "json").stdout)["items"]
+    made = {topic: {e["target"]: e["detail"]["token"] for e in c.http("GET", f"/v1/audit?action=token.add&target={topic}")[1]["items"]}
+            for topic in ("shop.orders", "other.orders")}
+    assert (made["shop.orders"]["Token/team"]["topics"], "Token/team" in made["other.orders"]) == (["shop.*"], False), made
+    assert '"role":"owner"' in c.writ("audit", "--target", "shop.orders").stderr
     assert "node.register" not in listed and "node.register" in c.writ("audit", "--all", "--limit", "1000").stdout
     written = c.writ("audit", "--all", "-o", "json").stdout
     path = os.path.join(c.base, "audit.json")

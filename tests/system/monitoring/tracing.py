@@ -18,7 +18,7 @@ from support.command_line import apply, token, writ
 from support.raw_client import PRODUCE, Client, Transactions, batch, produce_request
 from support.three_nodes import Cluster
 
-from node import BINARY, Node, main, wait
+from node import BINARY, ROOT, Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
@@ -332,14 +332,28 @@ def test_a_redrive(n: Any) -> None:
     assert writ(n, "trace", "m-1").count("Redriven: t.mended/0@") == 1
 
 
+def check_requests_of_actions(attempting: set[str]) -> None:
+    """Each request in the table of actions exists, and each route that can change something is in that table or in this list."""
+    without_action = """beginIssuerSignIn beginSession cancelOperation changeOwnPassword checkLink compactTopic createSignInLink endSession
+        explainRecord planChange planCut planDeletion requestAccess resetNode startGroupRecords startReset startSample startScrub takeKafka
+        testWebhook validatePayload"""
+    routes = "".join(p.read_text() for p in Path(ROOT, "controlplane/api").rglob("*routes.def"))
+    methods = {name: method for method, name in re.findall(r'(?s)ROUTE\("(\w+)".*?\.operation = "(\w+)"', routes)}
+    others = "".join(Path(ROOT, name).read_text() for name in ("controlplane/registry/routes.def", "node/wire/api.def"))
+    unknown = attempting - {*methods, *re.findall(r'"(\w+)"', others)}
+    unlisted = {name for name, method in methods.items() if method != "GET"} - attempting
+    assert not unknown and unlisted == set(without_action.split()), (unknown, unlisted ^ set(without_action.split()))
+
+
 def test_the_audit_filter_knows_every_action(n: Any) -> None:
-    source = "".join(p.read_text() for p in (Path(__file__).parents[3] / "controlplane/decide").rglob("*.c"))
+    source = "".join(p.read_text() for p in Path(ROOT, "controlplane/decide").rglob("*.c"))
     statements = re.findall(r"plan_set_action\([^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
     actions = {a for s in statements for a in re.findall(r'"([a-z.-]+)"', s)}
-    attempted = re.findall(r'{"([a-z.-]+)",', (Path(__file__).parents[3] / "governance/audit/actions.c").read_text())
-    actions |= {*attempted, "group.retry", "group.give-up"}
-    assert actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
-    for action in *actions, "login", "CreateTopics":
+    table = re.findall(r'{"([a-z.-]+)",([^}]*)}', Path(ROOT, "governance/audit/actions.c").read_text())
+    actions |= {"group.retry", "group.give-up"}
+    assert {action for action, _ in table} > actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
+    check_requests_of_actions({request for _, requests in table for request in re.findall(r"\w+", requests)})
+    for action in "bootstrap", "webhook.set-headers", "login", "CreateTopics":
         assert "None." in writ(n, "audit", "--action", action, "--target", "Token/none")
     assert "damage.skipped" in writ(n, "audit", "--action", "damage.skiped", code=2)
     assert "takes no pattern" in writ(n, "audit", "--target", "Topic/t.*")
