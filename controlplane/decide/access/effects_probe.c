@@ -61,6 +61,7 @@ struct samples {
     uint32_t had, has; /* on some name */
     uint32_t lacks;    /* in the second view, on some name */
     uint32_t gained, lost;
+    uint32_t gained_surely;             /* without the right to submit a first contract */
     struct access_answer allow, denial; /* in the second view */
     bool is_complete;
 };
@@ -108,7 +109,9 @@ static void sample_name(struct effects *x, const struct access_item *s, struct n
     a->gained |= now.operations & ~was.operations;
     /* Any member may submit a first contract, and only its plan checks the owner. */
     bool is_future = s->resource == ACCESS_TOPIC && !view_topic_live(x->after, name);
-    a->lost |= was.operations & ~now.operations & ~(is_future ? 1U << ACCESS_ALTER : 0);
+    const uint32_t sure = ~(is_future ? 1U << ACCESS_ALTER : 0);
+    a->gained_surely |= now.operations & ~was.operations & sure;
+    a->lost |= was.operations & ~now.operations & sure;
 }
 
 /* No document has a name with the last character, so these stand for future names. */
@@ -342,8 +345,8 @@ void effects_probe(struct effects *x, struct access_item s, bool is_stated)
     const struct samples a = sample(x, &s);
     (void)plan_examines(p, IMPACT_ACCESS_LOST, a.is_complete);
     s.direction = DIRECTION_GAINS;
-    s.operations = a.gained & ~*shown_operations(x, &s);
-    if (matters(s.operations, a.gained))
+    s.operations = a.gained_surely & ~*shown_operations(x, &s);
+    if (matters(s.operations, a.gained_surely))
         effects_add(x, &s, false);
     s.direction = DIRECTION_LOSES;
     s.operations = a.lost & ~*shown_operations(x, &s);

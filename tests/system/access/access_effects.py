@@ -141,6 +141,9 @@ def test_leaving_a_team_waits_only_if_it_lifts_a_deny(n: Any) -> None:
           deny("no-temps", ["team:temps"], "hr.t*"))
     apply(n, "bob", team("temps", "bob", "tim"))
     assert ("tim gains read on hr.t*, because a deny ends", False) in planned(n, "ada", team("temps", "bob"))
+    lake = {"kind": "Grant", "name": "lake", "principals": ["team:lake"], "operations": ["read"], "topics": ["*"]}
+    lines = [line for line, _ in planned(n, "ada", team("lake", "lea"), lake) if line.startswith("team lake gains")]
+    assert lines == ["team lake gains read on all topics"], lines
     assert accept(n, "hanna", request(n, "bob", team("temps", "bob"))) != "done"
     apply(n, None, allow("tim", ["tim"], "hr.to-come"))
     request(n, "bob", team("temps", "bob"))
