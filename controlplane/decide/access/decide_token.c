@@ -199,7 +199,7 @@ static bool is_free(struct plan *p)
 }
 
 /* A token needs no Grant, so no other audit record tells what it permits. */
-static void tell_token(struct plan *p, const struct view_token *t)
+static void add_token_detail(struct plan *p, const struct view_token *t)
 {
     struct json_writer w;
     plan_add_detail(p, ",\"token\":");
@@ -248,7 +248,7 @@ void decide_token_add(struct plan *p)
         topics[made.bounds.topics_n++] = slice_of(rest.p, n);
         rest = slice_from(rest, n + (end != NULL));
     }
-    tell_token(p, &made);
+    add_token_detail(p, &made);
 }
 
 /* The row remains without a role, so that a client presenting the token learns that it was
@@ -266,7 +266,7 @@ void decide_token_revoke(struct plan *p)
         return;
     }
     plan_revoke_token(p, t);
-    tell_token(p, t);
+    add_token_detail(p, t);
 }
 
 void plan_revoke_token(struct plan *p, const struct view_token *t)
