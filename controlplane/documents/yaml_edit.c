@@ -368,6 +368,10 @@ static void remove_entry(struct editor *e, const struct text_collection *c, size
         cut_text(e, x->start, x[1].start);
     } else if (c->is_flow) {
         cut_text(e, x[-1].end, x->end);
+    } else if (i > last_kept) { /* an outer entry may be inserted at the end of this line */
+        size_t from = start_of_line(e, x->start) - 1;
+        from -= slice_starts(slice_from(e->text, from - 1), SLICE_LIT("\r\n"));
+        cut_text(e, from, end_of_line(e, x->end));
     } else {
         struct slice rest = slice_from(e->text, end_of_line(e, x->end));
         (void)slice_take(&rest, "\r");

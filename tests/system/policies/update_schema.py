@@ -92,6 +92,11 @@ def test_only_what_differs_is_rewritten() -> None:
         files, output = updated({"t.yaml": start + BLOCK.replace("\n", line_end)}, path=".")
         assert files["t.yaml"] == start + BLOCK_UPDATED.replace("\n", line_end), files["t.yaml"]
         assert "t.yaml: the schema of t was updated" in output, output
+    last = "kind: Topic\nname: t\nvalue:\n  format: json\n  schema:\n    type: object\n    properties:\n      a:\n        type: string\n%s# Stays.\nteam: data\n"
+    appended = json.dumps({"type": "object", "properties": {"a": {"type": "string"}, "b": {"type": "integer"}}})
+    for line_end in ("\n", "\r\n"):  # an entry is inserted behind one that is removed
+        old, new = ((last % lines).replace("\n", line_end) for lines in ("        minLength: 1\n        maxLength: 9\n", "      b:\n        type: integer\n"))
+        assert updated({"t.yaml": old, "new.schema.json": appended})[0]["t.yaml"] == new
     flow = "{kind: Topic, name: t, team: data, # ours\n value: {schema: %s, format: json}, partitions: 3} # end"
     assert updated({"t.yaml": flow % json.dumps(OLD)})[0]["t.yaml"] == flow % json.dumps(NEW)
     for indent in (None, 2):
