@@ -553,7 +553,7 @@ int cli_describe(struct cli *c)
 }
 
 /* Only the refusal to delete a group has this member. */
-static int64_t answer_wait_ms(const struct answer *a)
+static int64_t refusal_wait_ms(const struct answer *a)
 {
     struct json_doc doc = {0};
     int64_t wait_ms = 0;
@@ -567,7 +567,7 @@ static int request_deletion(const struct cli *c, const char *path, struct answer
 {
     struct workers_wait wait = {0};
     int rc = answer_any(c, "DELETE", path, NULL, a);
-    while (rc == 0 && a->status == 409 && workers_wait_pause(&wait, answer_wait_ms(a))) {
+    while (rc == 0 && a->status == 409 && workers_wait_pause(&wait, refusal_wait_ms(a))) {
         answer_free(a);
         rc = answer_any(c, "DELETE", path, NULL, a);
     }
