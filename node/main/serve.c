@@ -190,7 +190,7 @@ static int run(struct node *n, int signal_fd, struct err *err)
     struct pollfd fd[2] = {{.fd = signal_fd, .events = POLLIN},
                            {.fd = n->event_fd, .events = POLLIN}};
     for (;;) {
-        if (!n->config.development)
+        if (!n->config.development && !n->config.borrowed)
             start_reserve_keep(n->folder.dir_fd, n->config.free_space_min_bytes);
         if (poll(fd, 2, memory_watch_step(n)) <= 0)
             continue;
