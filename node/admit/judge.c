@@ -421,8 +421,7 @@ static int64_t decompressed_limit_bytes(const struct admit_job *job, const struc
 }
 
 /* Kafka does not count the varint that holds the record's length. */
-static bool judge_is_too_large(const struct wire_record *record, int64_t limit_bytes,
-                               struct verdict *out)
+static bool is_too_large(const struct wire_record *record, int64_t limit_bytes, struct verdict *out)
 {
     if (limit_bytes == 0)
         return false;
@@ -456,7 +455,7 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
         if (job->refusals_n < ADMIT_REFUSALS_MAX &&
             (judge_is_masked(job, &record, &verdict) || judge_no_key(job, &record, &verdict) ||
              judge_is_ahead(job, batch, &record, &verdict) ||
-             judge_is_too_large(&record, limit_bytes, &verdict)))
+             is_too_large(&record, limit_bytes, &verdict)))
             admit_refuse(job, batch, &record, &verdict);
         else
             judge_partition(job, batch, &record);

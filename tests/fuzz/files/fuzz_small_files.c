@@ -275,20 +275,20 @@ static void read_arrivals(struct slice in)
 static void read_join_body(struct slice in)
 {
     static struct join_question question;
-    static struct join_answer answer;
+    static struct join_answer response;
     struct link_token token = {.id = "id"};
     struct err err = {0};
-    for (int is_answer = 0; is_answer < 2; is_answer++) {
+    for (int is_response = 0; is_response < 2; is_response++) {
         struct bytes text = {0};
         uint8_t mac[32];
-        link_token_mac(&token, is_answer, in, mac);
+        link_token_mac(&token, is_response, in, mac);
         bytes_add_str(&text, "{\"token\":\"id\",\"body\":\"");
         base64url_add(&text, in);
         bytes_add_str(&text, "\",\"mac\":\"");
         base64url_add(&text, slice_of(mac, sizeof mac));
         bytes_add_str(&text, "\"}");
-        if (is_answer)
-            (void)join_answer_read(&token, bytes_slice(&text), &answer, &err);
+        if (is_response)
+            (void)join_answer_read(&token, bytes_slice(&text), &response, &err);
         else if (join_question_read(&token, bytes_slice(&text), &question, &err) == 0)
             ASSERT(question.incarnation != 0 && question.node_id >= 0);
         bytes_free(&text);

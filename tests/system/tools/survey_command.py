@@ -60,11 +60,13 @@ class CloudRegistry(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         def record(name, **fields):
             return json.dumps({"type": "record", "name": name, "fields": [{"name": k, "type": v} for k, v in fields.items()]})
+
+        def ruled(*rules):
+            return {"schemaType": "JSON", "schema": '{"type":"boolean"}', "ruleSet": {"domainRules": rules}}
         found = {"/schemas/ids/2": {"subject": ":.eu:linked-value", "schema": record("Order", total="Money"),
                                     "references": [{"name": "Money", "subject": "money", "version": 1}]},
-                 "/schemas/ids/3": {"schema": '"boolean"', "ruleSet": {"domainRules": [{"name": "pii", "type": "ENCRYPT"}]}},
-                 "/schemas/ids/4": {"schema": '"boolean"', "ruleSet": {"domainRules": [{"name": "ENCRYPTED", "type": "CEL"},
-                                                                                       {"type": "ENCRYPT", "disabled": True}]}},
+                 "/schemas/ids/3": ruled({"name": "pii", "type": "ENCRYPT"}),
+                 "/schemas/ids/4": ruled({"name": "ENCRYPTED", "type": "CEL"}, {"type": "ENCRYPT", "disabled": True}),
                  "/subjects/:.eu:money/versions/1": {"subject": ":.eu:money", "schema": record("Money", cents="long")},
                  "/subjects/money/versions/1": {"subject": "money", "schema": record("Money", amount="double")},
                  }.get(urllib.parse.unquote(self.path.partition("?")[0]))
@@ -222,7 +224,7 @@ def test_a_registry_with_oauth_and_contexts(s):
             topic, = json.loads(run(s, s.login, "--topic", "linked", "-o", "json", config=common + source).stdout)["topics"]
             assert (topic["format"], topic["sampled"], topic["invalid"], s.issuer.given) == ("avro", 3, 0, given + 2), topic
         assert "bearer.auth.issuer.endpoint.url: " in run(s, s.login, "--topic", "linked", config=common + own + "wrong").stdout
-        fill(s, "ruled", [b"\0\0\0\0\3\7"] * 2 + [b"\0\0\0\0\4\7"] * 3)
+        fill(s, "ruled", [b"\0\0\0\0\3null"] * 2 + [b"\0\0\0\0\4null"] * 3 + [b"\0\0\0\0\4true"] * 20)
         topic, = json.loads(run(s, s.login, "--topic", "ruled", "-o", "json", config=common + own + "secret").stdout)["topics"]
         assert (topic["unchecked"], topic["invalid"]) == (2, 3), topic  # only an enabled rule of that type encrypts
         assert "source=CUSTOM is not supported" in run(s, s.login, config=common + "CUSTOM", code=2).stderr
