@@ -306,8 +306,6 @@ static void put_settings(const struct topic_module *t, struct bytes *out)
         bytes_add_str(out, "    has_retry=True,\n");
     if (allows_tombstones(t))
         bytes_add_str(out, "    tombstones=True,\n");
-    if (slice_eq_str(json_get_text(t->doc, t->contract, "mode", t->m.arena), "quarantine"))
-        bytes_add_str(out, "    quarantines=True,\n");
     generated_put_record_rules(t->doc, t->contract, t->m.arena, out);
 }
 

@@ -56,7 +56,6 @@ class Route(msgspec.Struct, frozen=True, omit_defaults=True):  # type: ignore[ca
     topic: str
     partitioner: str | None = None
     signed_headers: tuple[str, ...] = ()
-    quarantines: bool = False
     frames: tuple[Frame, ...] = ()
 
 

@@ -48,6 +48,17 @@ void outcomes_list_refusals(struct produce_part *part, enum wire_outcome_kind ki
                          &refusal[i].verdict);
 }
 
+/* A sender that reads the topic masked may be denied outcomes, and then sends each record alone.
+ * The verdict does not depend on the stored records, so the acknowledgement can have it. */
+static void tell_quarantined(struct produce_part *part, const struct verdict *v)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    char text[2 * sizeof *v]; /* its texts, with room for the topic's name */
+    if (part->hides_reuse && !outcomes_are_wanted(part) && part->batch.records_count == 1)
+        part->error_message = arena_printf(part->append->arena, "quarantined: %s",
+                                           verdict_text(v, t->name, t->version, text, sizeof text));
+}
+
 void outcomes_list_violations(struct produce_part *part)
 {
     const struct admit_job *job = part->job;
@@ -58,6 +69,8 @@ void outcomes_list_violations(struct produce_part *part)
             admit_is_quarantined(job, i) ? WIRE_OUTCOME_QUARANTINED : WIRE_OUTCOME_SHADOW;
         outcome_describe(part, outcome_add(part, job->violation[i].index, kind),
                          &job->violation[i].verdict);
+        if (kind == WIRE_OUTCOME_QUARANTINED)
+            tell_quarantined(part, &job->violation[i].verdict);
     }
     outcomes_list_refusals(part, WIRE_OUTCOME_SHADOW, job->refusal, job->refusals_n);
 }

@@ -111,6 +111,12 @@ def test_a_masked_topic_with_once(shop, writ):
     order = module("masked.once").Order
     first, again, invalid = run(send(shop, writ, order(total=1), order(total=1), order(total=-1), topic=module("masked.once").TOPIC, once_id="a"))
     assert (first, again, invalid.path) == (0, 0, "/total")
+    quarantining = {"kind": "Topic", "name": "masked.once", "team": "t", "value": {"format": "json", "schema": ORDER}, "mode": "quarantine"}
+    subprocess.run(["writ", "apply", "-f", "-"], input=json.dumps(quarantining | TOPICS["masked.once"]), text=True, check=True, timeout=120,
+                   env=os.environ | {"WRIT_SERVER": writ["admin"], "WRIT_TOKEN": writ["token"]})
+    invalid, valid = run(send(shop, writ, order(total=-1), order(total=2), topic=module("masked.once").TOPIC, once_id="b"))
+    assert (type(invalid), valid) == (shop.Quarantined, 3)
+    assert (invalid.code, invalid.path, invalid.detail) == ("payload.invalid", "/total", "must be >= 0")
 
 
 def test_formats(shop, writ):

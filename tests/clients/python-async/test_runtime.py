@@ -34,7 +34,7 @@ def m(tmp_path_factory):
                                     for name in ("t", "_partition", "_wire", "_errors", "_member", "_consumer", "_handlers", "_producer")})
 
 
-def deliver(m, values, script, timeout=60, quarantines=False):
+def deliver(m, values, script, timeout=60):
     """Returns each record's offset or exception class, and the (epoch, values) of each attempt."""
     attempts = []
 
@@ -52,7 +52,7 @@ def deliver(m, values, script, timeout=60, quarantines=False):
 
     async def main():
         loop = asyncio.get_running_loop()
-        writer = m.partition.PartitionWriter(Transport(), ("t", 0), lists_outcomes=True, quarantines=quarantines)
+        writer = m.partition.PartitionWriter(Transport(), ("t", 0), lists_outcomes=True)
         results = [loop.create_future() for _ in values]
         for value, result in zip(values, results, strict=True):
             writer.add(m.partition.Pending(None, value.encode(), [], loop.time() + timeout, result))
@@ -93,7 +93,7 @@ def test_a_record_that_is_given_up_does_not_get_the_verdict_of_another(m):
                 writer._give_up(float("inf"))
             return m.wire.Result(87, message="payload.invalid", outcomes=[m.wire.Outcome(0, m.wire.Kind.REJECTED)])
         loop, transport = asyncio.get_running_loop(), mock.Mock(produce=produce, producer_id=mock.AsyncMock(return_value=1))
-        writer = m.partition.PartitionWriter(transport, ("t", 0), lists_outcomes=True, quarantines=False)
+        writer = m.partition.PartitionWriter(transport, ("t", 0), lists_outcomes=True)
         invalid, valid = loop.create_future(), loop.create_future()
         for result in invalid, valid:
             writer.add(m.partition.Pending(None, b"", [], loop.time() + 600, result))
@@ -107,10 +107,11 @@ def test_a_duplicate_within_a_batch_follows_its_first_copy(m):
     assert deliver(m, "aa", script) == ([3, 3], [(0, b"aa"), (1, b"a"), (1, b"a")])
 
 
-def test_without_outcomes_records_go_alone_and_never_into_a_quarantine(m):
+def test_without_outcomes_records_go_alone(m):
     script = [m.wire.Result(29), m.wire.Result(87, message="payload.invalid at /a: wrong"), m.wire.Result(0, 0)]
     assert deliver(m, "ab", script) == (["Rejected", 0], [(0, b"ab"), (1, b"a"), (2, b"b")])
-    assert deliver(m, "ab", script, quarantines=True) == (["Rejected"] * 2, [(0, b"ab")])
+    script[1] = m.wire.Result(0, 0, "quarantined: payload.invalid at /a: wrong")
+    assert deliver(m, "ab", script) == (["Quarantined", 0], [(0, b"ab"), (1, b"a"), (1, b"b")])
 
 
 @pytest.mark.parametrize("error", [errors.CorruptRecordException, errors.RecordTooLargeError])
@@ -125,6 +126,19 @@ def test_records_that_a_failed_fetch_has_dropped_are_not_committed(m, error):
     with mock.patch.object(m.member, "GroupConsumer", return_value=kafka), pytest.raises(error):
         asyncio.run(m.member.Member({}, ["t"], 60, handle).run())
     kafka.commit.assert_awaited_with({partition: 1})
+
+
+@pytest.mark.parametrize("step", ["start", "getmany"])
+def test_a_denied_group_has_its_remedy(m, step):
+    kafka = mock.AsyncMock(subscribe=mock.Mock(), pause=mock.Mock(), resume=mock.Mock())
+    getattr(kafka, step).side_effect = errors.GroupAuthorizationFailedError("billing")
+
+    async def main():
+        member = m.member.Member({}, ["t"], 60, None)
+        await member.join()
+        await member.run()
+    with mock.patch.object(m.member, "GroupConsumer", return_value=kafka), pytest.raises(errors.GroupAuthorizationFailedError, match="after its team"):
+        asyncio.run(main())
 
 
 def handle_records(m, handler, count, partitions=1):

@@ -74,6 +74,7 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
             await self._kafka.start()
         except BaseException as error:
             await self._leave()
+            _explain_denial(error)
             if isinstance(error, errors.KafkaConnectionError):
                 raise ConnectionError(f"no node accepts the connection or the login: {error}") from error
             raise
@@ -90,6 +91,7 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
             await asyncio.wait([polling, stopping], return_when=asyncio.FIRST_COMPLETED)
             grace = self._grace
             if polling.done():
+                _explain_denial(polling.exception())
                 polling.result()
         finally:
             polling.cancel()
@@ -226,6 +228,13 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
                 if position.is_paused:
                     position.is_paused = False
                     self._kafka.resume(partition)
+
+
+def _explain_denial(error: BaseException | None) -> None:
+    if error and isinstance(error, errors.GroupAuthorizationFailedError):
+        error.add_note("This login may not use the group. Name the group after its team, as in TEAM-billing, or add it to a Grant.")
+    elif error and isinstance(error, errors.TopicAuthorizationFailedError):
+        error.add_note("This login may not read the topic. A member of its team can run: writ access request TOPIC")
 
 
 def is_cancellation(error: BaseException) -> bool:

@@ -70,7 +70,7 @@ def _columns(value: object, topic: Topic[Any], key: object, headers: Headers | N
         check_record(topic, key_data, data, row.headers, row.length)
     except Invalid as error:
         raise Rejected(error.code, error.why, error.path) from None
-    columns: dict[str, Any] = row.columns(Route(topic.name, topic.partitioner, topic.signed_headers, topic.quarantines, tuple(frames)))
+    columns: dict[str, Any] = row.columns(Route(topic.name, topic.partitioner, topic.signed_headers, tuple(frames)))
     return columns
 
 

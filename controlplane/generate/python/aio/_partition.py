@@ -92,13 +92,12 @@ def _fail(records: Iterable[Pending], error: Callable[[], BaseException]) -> Non
 
 
 class PartitionWriter:
-    """Without `lists_outcomes`, or while the cluster denies them, each record has a batch of its own. That is not
-    enough to learn whether a record was quarantined, so a topic that `quarantines` is not written then."""
+    """Without `lists_outcomes`, or while the cluster denies them, each record has a batch of its own. The
+    response's message then has the verdict, also that of a quarantined record."""
 
-    def __init__(self, transport: Transport, partition: Partition, *, lists_outcomes: bool, quarantines: bool,
-                 codec: int = 0) -> None:
+    def __init__(self, transport: Transport, partition: Partition, *, lists_outcomes: bool, codec: int = 0) -> None:
         self._transport, self._partition, self._codec = transport, partition, codec
-        self._lists_outcomes, self._quarantines = lists_outcomes, quarantines
+        self._lists_outcomes = lists_outcomes
         self._loop = asyncio.get_running_loop()
         self._task: asyncio.Task[None] | None = None
         self._timer: asyncio.TimerHandle | None = None
@@ -224,6 +223,9 @@ class PartitionWriter:
                 return result
 
     def _confirm(self, result: Result) -> None:
+        if result.message.startswith("quarantined: "):
+            verdict = refusal(result.error, result.message)
+            _fail(self._batch, lambda: Quarantined(verdict.code, verdict.detail, verdict.path))
         for outcome in result.outcomes:
             self._apply(outcome)
         partition = self._partition[1]
@@ -276,8 +278,5 @@ class PartitionWriter:
         if not lists_outcomes:
             self._outcomes_denied_until = 0
             _fail(self.waiting(), lambda: _error_of(result))
-        elif self._quarantines:
-            _fail(self._batch, lambda: Rejected("access.denied", "this client may not write to the topic, or it lacks "
-                                                "the clearance to learn which records are quarantined"))
         else:
             self._outcomes_denied_until = self._loop.time() + WITHOUT_OUTCOMES_SECONDS

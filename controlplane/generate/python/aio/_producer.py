@@ -194,6 +194,6 @@ class Producer:
         return task.result()
 
     async def _open(self, topic: Topic[Any], sender: Sender, registry: Registry) -> _Route:
-        writer = await sender.open(topic.name, partitioner=topic.partitioner, quarantines=topic.quarantines, codec=self._codec)
+        writer = await sender.open(topic.name, partitioner=topic.partitioner, codec=self._codec)
         return _Route(writer, await registry.encoder(topic.name, "key", topic.key),
                       await registry.encoder(topic.name, "value", topic.value))

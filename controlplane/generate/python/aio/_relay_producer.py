@@ -111,8 +111,7 @@ class RelayProducer:
                     await sender.close()
                     raise
                 self._sender = sender
-        writer = await self._sender.open(route.topic, partitioner=route.partitioner or "murmur2", quarantines=route.quarantines,
-                                         codec=self._codec)
+        writer = await self._sender.open(route.topic, partitioner=route.partitioner or "murmur2", codec=self._codec)
         return _Way(route, writer, {frame: await self._registry.identifier(frame, frame.subject, frame.schema) for frame in route.frames})
 
     async def close(self) -> None:

@@ -33,9 +33,9 @@ def codec_number(name: str | None) -> int:
 
 class TopicWriter:
     def __init__(self, transport: Transport, name: str, timeout: float, *, partitioner: str = "murmur2",
-                 lists_outcomes: bool = True, quarantines: bool = False, codec: int = 0) -> None:
+                 lists_outcomes: bool = True, codec: int = 0) -> None:
         self._transport, self._name, self._timeout, self._hash = transport, name, timeout, _HASHES[partitioner]
-        self._options: dict[str, Any] = {"lists_outcomes": lists_outcomes, "quarantines": quarantines, "codec": codec}
+        self._options: dict[str, Any] = {"lists_outcomes": lists_outcomes, "codec": codec}
         self._loop = asyncio.get_running_loop()
         self._keyless = random.randrange(transport.partition_counts[name])
         self.partitions: dict[int, PartitionWriter] = {}

@@ -131,7 +131,6 @@ class Topic(Generic[T]):
     compacted: bool = False
     has_retry: bool = False
     tombstones: bool = False
-    quarantines: bool = False
     formats_count: bool = False  # this and the next three are checked before a record enters an outbox
     key_required: bool = False
     headers: tuple[str, ...] = ()
