@@ -117,6 +117,21 @@ bool queue_head_get(struct slice *in, struct queue_head *out)
            (version < HEAD_VERSION_WORKERS || get_offset(in, &out->workers_until_ms));
 }
 
+void queue_head_put_stored(struct bytes *out, const struct queue_head *head)
+{
+    struct queue_head plain = *head;
+    plain.workers_until_ms = 0;
+    queue_head_put(out, &plain);
+    if (head->workers_until_ms)
+        bytes_add_varint(out, (uint64_t)head->workers_until_ms);
+}
+
+bool queue_head_get_stored(struct slice value, struct queue_head *out)
+{
+    return queue_head_get(&value, out) &&
+           (value.n == 0 || get_offset(&value, &out->workers_until_ms));
+}
+
 /* ---- pages ---- */
 
 uint64_t queue_holder(struct slice name)

@@ -61,6 +61,11 @@ bool queue_name_get(struct slice *in, struct queue_name *out);
 int queue_name_compare(const struct queue_name *a, const struct queue_name *b);
 void queue_head_put(struct bytes *out, const struct queue_head *head);
 bool queue_head_get(struct slice *in, struct queue_head *out);
+/* The value of a head in the log. There, workers_until_ms follows the head, because the backup
+ * command of release 0.7.0 ignores further bytes, but omits a queue whose head has a new version.
+ */
+void queue_head_put_stored(struct bytes *out, const struct queue_head *head);
+bool queue_head_get_stored(struct slice value, struct queue_head *out);
 
 /* A state is a name, a head, and any number of pages. */
 void queue_pages_add(struct bytes *out, int64_t number, struct slice page);

@@ -176,7 +176,7 @@ static void write_head(struct queue_store *s, struct stored_queue *row,
     row->head = *head;
     row->has_head = true;
     bytes_clear(&s->value);
-    queue_head_put(&s->value, head);
+    queue_head_put_stored(&s->value, head);
     log_put(s, row, QUEUE_HEAD_PAGE, bytes_slice(&s->value));
 }
 
@@ -253,7 +253,7 @@ bool queue_store_load(struct queue_store *s, struct slice key, struct slice valu
         return true;
     }
     bool has_head = value.p != NULL;
-    if (has_head && !queue_head_get(&value, &head))
+    if (has_head && !queue_head_get_stored(value, &head))
         return false;
     struct stored_queue *row = row_get(s, &name);
     row->head = head;

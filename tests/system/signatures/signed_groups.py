@@ -46,7 +46,8 @@ def opt_in_and_replay(n: Any, signer: Any) -> None:
     n.kill()
     n.start()
     assert post(n, records[4])["duplicate"] is True
-    assert post(n, (*records[4][:3], [*records[4][3], ("extra", b"1")]))["code"] == "signature.replayed"
+    for partition in 0, 1:
+        assert post(n, (*records[4][:3], [*records[4][3], ("extra", b"1")]), partition)["duplicate"] is True
     assert post(n, records[36])["offset"] == 18
     assert verified(n, ORDERS) == list(range(37))
     items = n.http("GET", f"/v1/topics/{ORDERS}/records")[1]["items"]
