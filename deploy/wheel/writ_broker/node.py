@@ -1,6 +1,7 @@
 """Runs `writ dev` for a test run."""
 from __future__ import annotations
 
+import asyncio
 import base64
 import contextlib
 import http.client
@@ -134,6 +135,9 @@ class Node(Mapping[str, str]):
         deadline = time.monotonic() + timeout
         while lines := backlog(self._get, self._metrics, [group, *others]):
             if time.monotonic() >= deadline:
+                with contextlib.suppress(RuntimeError):
+                    asyncio.get_running_loop()
+                    lines.append("this call has blocked the event loop; in a coroutine, await asyncio.to_thread(writ.wait_for, GROUP)")
                 raise TimeoutError("\n  ".join([f"after {timeout:g} s:", *lines]))
             time.sleep(POLL_S)
 
