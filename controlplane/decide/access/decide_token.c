@@ -207,6 +207,8 @@ static void add_token_detail(struct plan *p, const struct view_token *t)
     json_begin_object(&w);
     json_member_text(&w, "principal", t->principal);
     json_member_cstr(&w, "role", access_role_name(t->bounds.role));
+    if (t->bounds.team.n > 0) /* it only applies that team's documents */
+        json_member_text(&w, "team", t->bounds.team);
     json_name(&w, "topics");
     json_begin_array(&w);
     for (size_t i = 0; i < t->bounds.topics_n; i++)
@@ -240,7 +242,7 @@ void decide_token_add(struct plan *p)
 
     struct slice topics[TOKEN_TOPICS_MAX];
     struct view_token made = {.principal = row.cell[ACCESS_TOKEN_PRINCIPAL].b,
-                              .bounds = {.role = role, .topics = topics},
+                              .bounds = {.role = role, .topics = topics, .team = team},
                               .expires_ms = row.cell[ACCESS_TOKEN_EXPIRES].i};
     for (struct slice rest = row.cell[ACCESS_TOKEN_TOPICS].b; rest.n > 0;) {
         const uint8_t *end = slice_find(rest, '\n');
