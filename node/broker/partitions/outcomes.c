@@ -50,7 +50,7 @@ void outcomes_list_refusals(struct produce_part *part, enum wire_outcome_kind ki
 
 /* A sender that reads the topic masked may be denied outcomes, and then sends each record alone.
  * The verdict does not depend on the stored records, so the acknowledgement can have it. */
-static void tell_quarantined(struct produce_part *part, const struct verdict *v)
+static void report_quarantined(struct produce_part *part, const struct verdict *v)
 {
     const struct view_topic *t = part->partition->topic->view;
     char text[2 * sizeof *v]; /* its texts, with room for the topic's name */
@@ -70,7 +70,7 @@ void outcomes_list_violations(struct produce_part *part)
         outcome_describe(part, outcome_add(part, job->violation[i].index, kind),
                          &job->violation[i].verdict);
         if (kind == WIRE_OUTCOME_QUARANTINED)
-            tell_quarantined(part, &job->violation[i].verdict);
+            report_quarantined(part, &job->violation[i].verdict);
     }
     outcomes_list_refusals(part, WIRE_OUTCOME_SHADOW, job->refusal, job->refusals_n);
 }
