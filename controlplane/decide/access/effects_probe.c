@@ -345,8 +345,8 @@ void effects_probe(struct effects *x, struct access_item s, bool is_stated)
     const struct samples a = sample(x, &s);
     (void)plan_examines(p, IMPACT_ACCESS_LOST, a.is_complete);
     s.direction = DIRECTION_GAINS;
-    s.operations = a.gained_surely & ~*shown_operations(x, &s);
-    if (matters(s.operations, a.gained_surely))
+    s.operations = a.gained & ~*shown_operations(x, &s);
+    if (matters(s.operations & a.gained_surely, a.gained_surely))
         effects_add(x, &s, false);
     s.direction = DIRECTION_LOSES;
     s.operations = a.lost & ~*shown_operations(x, &s);
