@@ -161,7 +161,7 @@ static void play_fail(const struct document_errors *es)
     fail_msg("documents refused");
 }
 
-void world_apply(struct world *w, const char *documents)
+void world_apply_without_once(struct world *w, const char *documents, const char *topic)
 {
     struct json_doc doc = {0};
     struct err err = {0};
@@ -179,6 +179,11 @@ void world_apply(struct world *w, const char *documents)
         d->document = document_parse_with_defaults(&doc, i, &defaults, &errors);
         if (!d->document || document_compile(d->document, &d->schema, &errors))
             play_fail(&errors);
+        if (d->document->kind == DOCUMENT_TOPIC && slice_eq_str(d->document->name, topic)) {
+            d->document->topic.once.id = ONCE_NONE;
+            d->document->topic.once.window_ms = -1;
+            d->document->topic.once.replay = REPLAY_UNSET;
+        }
     }
     view_unref(v);
     struct result *out = world_request(w, r);
@@ -190,4 +195,9 @@ void world_apply(struct world *w, const char *documents)
     mem_free(out);
     document_errors_free(&errors);
     json_free(&doc);
+}
+
+void world_apply(struct world *w, const char *documents)
+{
+    world_apply_without_once(w, documents, "");
 }

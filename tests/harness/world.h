@@ -94,6 +94,8 @@ void world_set_lease(struct world *w, int64_t until_ms);
 
 /* Applies documents (a JSON array) as one request; fails the test when it is refused. */
 void world_apply(struct world *w, const char *documents);
+/* As in releases before 0.8.0, the signed `topic` gets no `once`, whatever its partitions. */
+void world_apply_without_once(struct world *w, const char *documents, const char *topic);
 /* Any request; waits until the broker enforces it. The result is the caller's. */
 struct result *world_request(struct world *w, struct request *r);
 /* Who is the controller from the next view on; -1: nobody knows. */

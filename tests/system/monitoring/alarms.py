@@ -346,7 +346,7 @@ def test_teams() -> set[str]:
 def test_limits() -> set[str]:
     with node.Node(*settings(once_memory="64KiB", replay_memory="1MiB", memory="8MiB", request_max="4MiB")) as n, watch(n) as p:
         signer = declare(n, topic("large", once={"header": "id"}), topic("small", once={"header": "id"}),
-                         topic("signed", signing={"required": True, "window": "1h"}, partitions=4))
+                         topic("signed", signing={"required": True, "window": "1h"}, partitions=1))
         p.scrape()
         ids = (str(i).encode() for i in itertools.count())
         Path(n.data, "once").touch()  # so that no ID can be written to a file

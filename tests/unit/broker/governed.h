@@ -43,7 +43,7 @@ static inline void shop_apply(struct shop *s, const char *extra)
                  "\"headers\":{\"required\":[\"traceparent\"]},\"limits\":{\"record\":\"100\"}}"
                  "%s]",
                  bytes_cstr(&key), extra);
-    world_apply(s->w, bytes_cstr(&doc));
+    world_apply_without_once(s->w, bytes_cstr(&doc), ORDERS);
     bytes_free(&doc);
     bytes_free(&key);
 }
