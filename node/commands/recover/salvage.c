@@ -121,6 +121,12 @@ static int complete_catalogue(struct remains *r, struct err *err)
                          "the topic %.*s has its records, but has lost its contract or settings\n",
                          SLICE_FMT(t->name));
     }
+    size_t from;
+    if (view_documents_of(r->view, DOCUMENT_GRANT, &from) >
+        view_documents_of(before, DOCUMENT_GRANT, &from))
+        bytes_add_str(&r->damage.text,
+                      "after a recovery, a new Grant denies reading each of these topics: apply "
+                      "its contract before writ restore --open, or delete the Grant\n");
     view_unref(before);
     return 0;
 }

@@ -99,7 +99,9 @@ def test_topics_outlive_their_catalogue_entries() -> None:
 
         shutil.rmtree(pathlib.Path(n.data, "raft"))
         shutil.rmtree(pathlib.Path(n.data, "journal"))
-        names = [word for word in recover(n).split() if word.startswith("recovered-")]
+        report = recover(n)
+        assert "a new Grant denies reading each of these topics" in report, report
+        names = [word for word in report.split() if word.startswith("recovered-")]
         assert sorted(n.consume(name) for name in names) == [CLICKS, LINES], names
         n.produce(names[0], ["more"])
 
