@@ -9,6 +9,7 @@
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/transactions/txn_cuts.h"
+#include "broker/partitions/unfinished.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
@@ -34,6 +35,7 @@ struct cleaner {
     struct cleaner_turn *line; /* owned */
     size_t line_n, line_cap, line_at;
     bool busy;                   /* compacting line[line_at - 1] */
+    bool began_as_leader;        /* the round then lacks the limits of a follower */
     struct cleaner_work *paused; /* owned; its round waits for queues (superseded.h) */
     int64_t began_ms, stepped_ms;
     uint64_t left_bytes;
@@ -236,6 +238,7 @@ static void begin(struct broker *b, struct partition *p)
     txn_each_oldest(p->producers, tell_producer, w->round);
     c->busy = true;
     c->began_ms = b->now_ms;
+    c->began_as_leader = p->lead != NULL;
     c->before = c->counts;
     step(b, w);
 }
@@ -269,6 +272,12 @@ static bool keeps_ids(const struct broker *b, const struct partition *p,
     return now.keep_ms == 0 || (now.rule == w->ids.rule && now.keep_ms <= w->ids.keep_ms);
 }
 
+/* A former leader's round may remove records that a queue has begun, and can no longer evict. */
+static bool has_lost_queues(const struct cleaner *c, const struct partition *p)
+{
+    return c->began_as_leader && !p->lead && unfinished_may_have_letters(p->topic->view);
+}
+
 /* Applies the result of a step, unless the round must pause. */
 static void apply_step(struct broker *b, struct cleaner_work *w)
 {
@@ -277,7 +286,7 @@ static void apply_step(struct broker *b, struct cleaner_work *w)
     struct partition *p = partition_of(b, &c->line[c->line_at - 1]);
     struct err err = {0};
     enum superseded_decision decision = SUPERSEDED_GIVE_UP;
-    if (may_clean(b, p) && keeps_ids(b, p, w))
+    if (may_clean(b, p) && keeps_ids(b, p, w) && !has_lost_queues(c, p))
         decision = superseded_check(b, p, w->round, b->now_ms - c->stepped_ms);
     c->paused = decision == SUPERSEDED_PAUSE ? w : NULL;
     if (c->paused)
