@@ -3,7 +3,8 @@
 #include "events/send/members.h"
 
 static const char *const members[] = {
-    "key", "key_base64", "value", "value_base64", "tombstone", "headers", "partition", "time",
+    "key",     "key_base64", "value",      "value_base64", "tombstone",
+    "headers", "partition",  "partitions", "time",
 };
 
 /* A misspelled member would silently lose data. A record that was read may have any others. */
