@@ -67,7 +67,7 @@ target_sources(cluster_sim PRIVATE jobs.c jobs_check.c jobs_log.c jobs_manage.c 
 foreach(name IN ITEMS queue_acquire queue_apply_ack queue_retry_now queue_acknowledge queue_letters queue_open queue_key
         gateway_acknowledge queue_call_leader endpoint_note webhook_message_of queue_manage queue_give_up
         queue_resume outbox_init suspects_note_rejected view_group_start queue_evict queue_skip
-        unfinished_limit_start superseded_check queue_store_workers_ms)
+        unfinished_limit_start superseded_check queue_store_workers_ms queue_settings_of)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 

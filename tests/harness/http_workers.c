@@ -4,6 +4,7 @@
 #include "harness/tagged.h"
 #include "harness/tiered.h"
 
+#include "broker/queues/take.h"
 #include "events/queue/client.h"
 #include "events/queue/watch.h"
 #include "queue/store.h"
@@ -256,6 +257,15 @@ WRAPPED(struct gateway_call *, queue_call_leader, struct gateway *g, const struc
 {
     request.read_committed &= !jobs_planted(PLANT_TAKES_UNCOMMITTED);
     return __real_queue_call_leader(g, t, call, request, done, arg);
+}
+
+/* The group's default would otherwise make up for the request. */
+WRAPPED(struct queue_settings, queue_settings_of, const struct broker *b,
+        const struct view_share *share)
+{
+    struct queue_settings settings = __real_queue_settings_of(b, share);
+    settings.committed &= !jobs_planted(PLANT_TAKES_UNCOMMITTED);
+    return settings;
 }
 
 /* ---- the workload ---- */
