@@ -9,7 +9,7 @@
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "catalogue/access/view_permits.h"
-#include "catalogue/groups/http_workers.h"
+#include "policy/delivery/http_workers.h"
 #include "policy/plan_code.h"
 #include "policy/webhooks/webhook_group.h"
 

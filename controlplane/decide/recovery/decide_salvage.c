@@ -3,15 +3,9 @@
 #include "decide/recovery/decisions.h"
 
 #include "base/codec.h"
-#include "catalogue/document_row.h"
-#include "catalogue/masks/view_personal.h"
 #include "decide/placing.h"
 #include "decide/recovery/recover.h"
 #include "decide/standby/standby.h"
-
-#define DENY_DESCRIPTION                                                                           \
-    "A recovery has lost this topic's contract, and any mask with it. Apply a contract and run "   \
-    "writ restore --open, or delete this Grant."
 
 static struct slice name_by_id(struct plan *p, const struct topic_id *id)
 {
@@ -33,7 +27,7 @@ static void deny_reading(struct plan *p, const struct topic_id *id, struct slice
     item[2] = topic;
     d->kind = DOCUMENT_GRANT;
     d->grant = (struct grant){.name = name_by_id(p, id),
-                              .description = SLICE_LIT(DENY_DESCRIPTION),
+                              .description = SLICE_LIT(SALVAGE_DENY_DESCRIPTION),
                               .principals = {&item[0], 1},
                               .operation_names = {&item[1], 1},
                               .operations = 1U << ACCESS_READ,
@@ -42,22 +36,6 @@ static void deny_reading(struct plan *p, const struct topic_id *id, struct slice
     d->name = d->grant.name;
     plan_note_grants_narrowed(p);
     (void)plan_put_document(p, d);
-}
-
-void salvage_end_denies(struct plan *p)
-{
-    size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
-    for (size_t i = from; i < from + n; i++) {
-        const struct view_document *d = view_document_at(p->v, i);
-        const struct grant *g = &d->document->grant;
-        if (!slice_eq_str(g->description, DENY_DESCRIPTION) || g->topics.n != 1 ||
-            !view_contract_origin(p->v, view_topic_live(p->v, g->topics.item[0])))
-            continue;
-        struct row row = document_row(d->kind, d->name);
-        facts_delete(&p->facts, &row, d->version);
-        plan_change(p, "delete", d->kind, d->name, d->document, NULL);
-        plan_note_grants_narrowed(p);
-    }
 }
 
 static struct slice saved_name(const struct catalogue_salvage *s, const struct topic_id *id)

@@ -1,5 +1,7 @@
 #include "decide/restore/restore.h"
 
+#include "catalogue/document_row.h"
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/restore/last_backup.h"
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/standby/site_rows.h"
@@ -192,12 +194,29 @@ static void end_refill(struct plan *p)
     restoring_release_all(p);
 }
 
+/* Deletes the denies of salvaged topics that have a contract again. */
+static void end_salvage_denies(struct plan *p)
+{
+    size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        const struct grant *g = &d->document->grant;
+        if (!slice_eq_str(g->description, SALVAGE_DENY_DESCRIPTION) || g->topics.n != 1 ||
+            !view_contract_origin(p->v, view_topic_live(p->v, g->topics.item[0])))
+            continue;
+        struct row row = document_row(d->kind, d->name);
+        facts_delete(&p->facts, &row, d->version);
+        plan_change(p, "delete", d->kind, d->name, d->document, NULL);
+        plan_note_grants_narrowed(p);
+    }
+}
+
 /* A known backup has to be restored or given up first, because new records would take the offsets
  * of its own. Without one, opening the cluster also ends the wait for a refill. */
 void hold_open(struct plan *p)
 {
     plan_set_action(p, "restore.open");
-    salvage_end_denies(p);
+    end_salvage_denies(p);
     plan_set_target(
         p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     bool is_awaited = awaits_refill(p);

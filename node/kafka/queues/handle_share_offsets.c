@@ -1,9 +1,9 @@
 /* Describe-, Alter- and DeleteShareGroupOffsets (90 to 92), at the group's coordinator. */
 #include "base/minmax.h"
 #include "broker/coordinators/queue_offsets.h"
-#include "catalogue/groups/http_workers.h"
 #include "group/share.h"
 #include "kafka/queues/share.h"
+#include "policy/delivery/http_workers.h"
 
 enum { OFFSETS_AUDITED = 100 };
 

@@ -7,12 +7,12 @@
 #include "base/json_write.h"
 #include "base/minmax.h"
 #include "base/random.h"
-#include "catalogue/groups/http_workers.h"
 #include "cli/workers_wait.h"
 #include "commands/records/group/offsets.h"
 #include "commands/records/group/waiting.h"
 #include "commands/records/redrive/exclusion.h"
 #include "policy/delivery/dead_letters.h"
+#include "policy/delivery/http_workers.h"
 #include "wire/group_rename.h"
 
 #include <inttypes.h>

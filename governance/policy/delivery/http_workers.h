@@ -1,6 +1,6 @@
 /* Why the group of HTTP workers cannot be deleted or renamed yet. */
-#ifndef CATALOGUE_GROUPS_HTTP_WORKERS_H
-#define CATALOGUE_GROUPS_HTTP_WORKERS_H
+#ifndef POLICY_HTTP_WORKERS_H
+#define POLICY_HTTP_WORKERS_H
 
 #include "base/arena.h"
 #include "base/minmax.h"
