@@ -136,8 +136,6 @@ static struct slice write_item(struct item_ref r, struct item_part key, struct i
     json_begin_object(&w);
     json_member_text(&w, "topic", d->topic);
     json_member_int(&w, "partition", r.chunk->partition);
-    if (d->partitions_n > 0 && record.key.p != NULL)
-        json_member_int(&w, "partitions", d->partitions_n);
     json_member_int(&w, "offset", r.record->offset);
     json_member_time(&w, "time", r.record->time_ms);
     if (key.known)

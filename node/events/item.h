@@ -11,7 +11,6 @@
 /* Decodes the records of one topic. Zero-initialize it, and prepare `values` with values_init. */
 struct item_decoder {
     struct slice topic;
-    int32_t partitions_n; /* is shown with each key (send/envelope.c); 0: it is not */
     enum topic_kind kind;
     struct slice origin; /* the topic that signatures name, such as a quarantine's source */
     struct values values;

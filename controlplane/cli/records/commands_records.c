@@ -202,8 +202,9 @@ static const struct cli_command records[] = {
      "  writ send shop.orders --generate 100\n\n"
      "Without --raw in writ read, keys and values are converted again, which can change their "
      "bytes. "
-     "--envelope keeps partition numbers, but places a record by its key if it was read from a "
-     "topic with another number of partitions.\n\n"
+     "--envelope keeps partition numbers, but places a record by its key if its topic has "
+     "another number of partitions. That number is known only within one cluster, so add "
+     "--partition-by-key for such a copy from another.\n\n"
      "If a connection breaks, the command reports how many records may be stored. With "
      "--idempotency-key, it first repeats the request for 30 seconds, at each server of --server "
      "in turn, and you can run it again to send the remaining records without duplicates.\n\n"
@@ -229,9 +230,8 @@ static const struct cli_command records[] = {
      "(key_warning and value_warning in JSON).\n\n"
      "-o json prints one object per line with topic, partition, offset, time, key, headers and "
      "value. Data that is neither JSON nor text appears as key_base64 or value_base64, and so do "
-     "the bytes of a key that would be encoded differently. A record with a key has the topic's "
-     "number of partitions, and one without a value has \"tombstone\": true. A signed record also "
-     "has signed_by and signature "
+     "the bytes of a key that would be encoded differently. A record "
+     "without a value has \"tombstone\": true. A signed record also has signed_by and signature "
      "(valid, invalid, unknown-key, revoked-key or inactive-key).\n\n"
      "  writ read shop.orders --from today -o json | jq -r .value.id\n"},
     {"explain", "TOPIC FILE", 2, 2, explain_options, true, true, cli_explain,

@@ -40,7 +40,6 @@ int observed_users_tell(struct cli *c, const char *topic, enum observed which,
 struct printer {
     const struct cli *c;
     struct slice topic;
-    int32_t partitions_n;
     struct slice origin; /* topic of the contract and signatures, e.g. a quarantine's source */
     struct values values;
     struct sources sources;

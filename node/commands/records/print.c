@@ -203,8 +203,6 @@ static void add_json(struct printer *p, const struct reader_record *r, const str
     json_begin_object(&w);
     json_member_text(&w, "topic", p->topic);
     json_member_int(&w, "partition", r->partition);
-    if (s->key.p != NULL)
-        json_member_int(&w, "partitions", p->partitions_n);
     json_member_int(&w, "offset", r->offset);
     json_member_time(&w, "time", r->time_ms);
     shown_key_put(&w, show_key(p, s), s->key);

@@ -179,7 +179,6 @@ static int find_start(struct look *l)
                         l->c->argument[0]);
     if (rc != 0)
         return cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
-    l->p.partitions_n = l->r.partitions_n;
     if (l->partition >= l->r.partitions_n)
         return cli_usage(l->c, "%s has only partitions 0 to %d", l->c->argument[0],
                          l->r.partitions_n - 1);

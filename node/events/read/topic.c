@@ -93,7 +93,6 @@ void read_topic_update(struct read_topic *t, struct feeds *all, const struct vie
     take_contract(t);
     if (all == NULL)
         return;
-    t->decoder.partitions_n = now->partitions_n;
     if (t->feeds_n < now->partitions_n)
         t->feed = mem_realloc(t->feed, (size_t)now->partitions_n * sizeof(struct feed *));
     for (; t->feeds_n < now->partitions_n; t->feeds_n++) {

@@ -1,10 +1,10 @@
 /* The envelope form, which gives the key, headers, partition and time of each record. It accepts
  * records as the read route returns them. */
+#include "base/json_value.h"
 #include "events/send/members.h"
 
 static const char *const members[] = {
-    "key",     "key_base64", "value",      "value_base64", "tombstone",
-    "headers", "partition",  "partitions", "time",
+    "key", "key_base64", "value", "value_base64", "tombstone", "headers", "partition", "time",
 };
 
 /* A misspelled member would silently lose data. A record that was read may have any others. */
@@ -118,11 +118,11 @@ static bool lacks_timestamp(const struct json_doc *doc, uint32_t object)
 }
 
 /* The partition of a record that was read holds for its key only among as many partitions. */
-static bool has_other_layout(const struct send_parser *p, uint32_t object)
+static bool is_from_other_layout(const struct send_parser *p, uint32_t object)
 {
-    int64_t partitions_n = 0;
-    return json_int64(&p->doc, json_get(&p->doc, object, "partitions"), &partitions_n) &&
-           partitions_n != p->in->topic->partitions_n;
+    struct slice name = json_string_or_null(&p->doc, json_get(&p->doc, object, "topic"), p->arena);
+    const struct view_topic *source = name.n > 0 ? view_topic_by_name(p->in->view, name) : NULL;
+    return source != NULL && source->partitions_n != p->in->topic->partitions_n;
 }
 
 void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t object)
@@ -146,7 +146,8 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
     else if (!r->value.bytes.p && (tombstone == JSON_FALSE || (was_read && tombstone != JSON_TRUE)))
         r->value = (struct send_data){.bytes = SLICE_LIT("null"), .form = form};
     take_headers(p, r, json_get(doc, object, "headers"));
-    if (!p->partitions_by_key && !has_other_layout(p, object))
+    bool key_moves = r->key.bytes.p != NULL && is_from_other_layout(p, object);
+    if (!p->partitions_by_key && !key_moves)
         send_member_partition(p, r, object, "partition");
     if (!was_read || !lacks_timestamp(doc, object))
         send_member_time(p, r, object, "time");

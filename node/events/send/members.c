@@ -28,8 +28,9 @@ static bool is_same_text(const struct json_doc *doc, uint32_t a, uint32_t b)
 static bool is_description(const struct json_doc *doc, uint32_t object, uint32_t name)
 {
     static const char *const places[] = {
-        "topic", "topic_name", "cluster_id",     "partition",     "partition_id", "offset",
-        "time",  "timestamp",  "timestamp_type", "timestampType", "partitions",   NULL};
+        "topic",          "topic_name",    "cluster_id", "partition",
+        "partition_id",   "offset",        "time",       "timestamp",
+        "timestamp_type", "timestampType", NULL};
     static const char *const marks[] = {"tombstone", "deleted", NULL};
     enum json_type type = json_type(doc, name + 1);
     if (type >= JSON_ARRAY || !listed_name(doc, name, type == JSON_TRUE ? marks : places))

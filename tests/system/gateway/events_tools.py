@@ -116,8 +116,6 @@ def test_a_copy_puts_keys_where_their_later_records_go(n):
     for topic in "shop.same", "shop.more":
         assert command(n, "send", topic, "--envelope", stdin=lines)[0] == 0
     assert post(n, "shop.fewer", page(n, "shop.from"), envelope="true").status < 300
-    without_origin = [{k: v for k, v in r.items() if k not in ("topic", "offset")} for r in map(json.loads, lines.splitlines())]
-    assert post(n, "shop.more", without_origin, envelope="true").status < 300
     assert places("shop.same") == places("shop.from")
     for topic in "shop.more", "shop.fewer":
         copied = places(topic)

@@ -56,6 +56,15 @@ static void store(struct send_request *r)
     batcher_free(&q);
 }
 
+/* The topic from which a record was read, with one partition for each byte of its name. */
+const struct view_topic *__wrap_view_topic_by_name(const struct view *v, struct slice name)
+{
+    static struct view_topic source;
+    (void)v;
+    source.partitions_n = (int32_t)name.n;
+    return &source;
+}
+
 static void run_request(size_t form, struct slice body)
 {
     static const struct view view;
