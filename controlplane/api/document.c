@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "policy/plan_code.h"
 #include "schema/messages.h"
 #include "schema/pydantic.h"
 
@@ -62,21 +61,6 @@ static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
     return rc == 0;
 }
 
-/* Examples and drafts name a team without its members. Keeping the members would instead leave
- * access to those whom an author has meant to remove. */
-static bool check_members_stated(const struct api_ctx *x, const struct json_doc *doc, uint32_t node,
-                                 const struct document *team, struct document_errors *errors)
-{
-    const struct view_document *old = view_document_by_name(x->view, DOCUMENT_TEAM, team->name);
-    if (!old || old->document->team.members.n == 0 ||
-        json_type(doc, json_get(doc, node, "members")) != JSON_NULL)
-        return true;
-    document_errors_add(errors, VIOLATION_FIELD_MISSING, "/members",
-                        "the team exists and has members: list them, or leave this document out. "
-                        "To remove them all, write members: []");
-    return false;
-}
-
 bool api_prepare_with(struct api_ctx *x, const struct json_doc *doc, uint32_t node,
                       const char *prefix, const struct defaults_source *defaults,
                       struct request_document *out, struct document_errors *errors)
@@ -88,8 +72,6 @@ bool api_prepare_with(struct api_ctx *x, const struct json_doc *doc, uint32_t no
     if (ok && out->document->kind == DOCUMENT_TOPIC &&
         out->document->topic.value.reference_names.n > 0)
         ok = api_put_references(x, out->document, errors);
-    if (ok && out->document->kind == DOCUMENT_TEAM)
-        ok = check_members_stated(x, doc, node, out->document, errors);
     ok = ok && compile_schemas(x, out, errors);
     add_prefix(errors, from, prefix);
     return ok;

@@ -24,9 +24,7 @@ static const struct field team_fields[] = {
      .about = "How to contact the team: an address, channel or page."},
     {"members", FIELD_LIST, AT(team, members), .most = POLICY_LIST_MAX,
      .item_most = POLICY_PRINCIPAL_MAX, .standard = "",
-     .about =
-         "The principals that belong to the team. It is required if the team has members; `[]` "
-         "removes them."},
+     .about = "The principals that belong to the team."},
 };
 
 static const struct field producer_fields[] = {

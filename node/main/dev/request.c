@@ -66,7 +66,7 @@ static void add_team(struct making *m, const struct json_doc *doc, uint32_t name
         return;
     struct slice title =
         slice_str(arena_printf(&r->arena, "Team %s", json_cstr(doc, name, &r->arena)));
-    const char *json = arena_printf(&r->arena, "{\"kind\":\"Team\",\"name\":%.*s,\"members\":[]}",
+    const char *json = arena_printf(&r->arena, "{\"kind\":\"Team\",\"name\":%.*s}",
                                     SLICE_FMT(json_verbatim(doc, name)));
     if (!map_get(&r->titles, title) && (!map_get(&m->stored, title) || map_get(&m->managed, title)))
         add(r, title, slice_str(json), true);

@@ -146,10 +146,6 @@ def test_internal_topics_are_shown(n: Any) -> None:
 
 def test_the_last_members_leave(n: Any) -> None:
     apply(n, "ada", team("small", "hugo"))
-    bare = {"kind": "Team", "name": "small"}
-    for method, path, body in ("POST", "/v1/apply", {"documents": [bare]}), ("PUT", "/v1/teams/small", {**bare, "members": None}):
-        status, problem = send(n, None, method, path, body)[:2]
-        assert status == 422 and "members: []" in str(problem), problem
     assert "no members any more" in plan(n, team("small"))[1]
     token = run(n, "hugo", "token", "add", "team/small/ci").split()[0]
     assert "writ token add team/small/ci" in run(n, "ada", "user", "remove", "hugo")

@@ -77,7 +77,7 @@ class Events:
         producer = {"team": "shop", "topics": ["shop.*"], "principals": list(writers)}
         document = {"team": "shop", "partitions": partitions, "replicas": min(3, len(self.status["nodes"])),
                     "value": {"format": "bytes"}, **spec}
-        for path, body in (("/v1/teams/shop", {"contact": "shop@example.com", "members": []}), ("/v1/producers/web", producer),
+        for path, body in (("/v1/teams/shop", {"contact": "shop@example.com"}), ("/v1/producers/web", producer),
                            (f"/v1/topics/{name}", document)):
             self.change("PUT", path, body, statuses=(200, 201))
         wait(lambda: all(leader is not None and leader >= 0 for leader in self.leaders(name)))
