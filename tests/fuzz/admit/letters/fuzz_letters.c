@@ -35,8 +35,7 @@ static void set_up(void)
 {
     world = world_new(&(struct world_options){.seed = 1, .groups_partitions = 1});
     world_apply(world, documents);
-    client_create_topic(world, world_connect(world), "t.a.dead.g", 1);
-    client_create_topic(world, world_connect(world), "t.a.retry-1.g", 1);
+    client_create_topic(world, world_connect(world), "t.a.dead.g", 1); /* and its retry topic */
     scratch = admit_scratch_new();
 }
 
