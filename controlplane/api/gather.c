@@ -345,8 +345,7 @@ static void put_pending_erasures(const struct api_ctx *x, struct json_writer *w)
         json_member_int(w, "erasures_awaiting_backups", (int64_t)awaiting);
 }
 
-/* The visible webhooks that are disabled, blocked, or paused by a restore. Only its own node knows
- * if one is paused because its endpoint fails. */
+/* The visible webhooks that are disabled or blocked. Only its own node knows if one is paused. */
 static void put_stopped_webhooks(struct api_ctx *x, struct json_writer *w)
 {
     struct viewer viewer = api_viewer(x);
@@ -357,7 +356,6 @@ static void put_stopped_webhooks(struct api_ctx *x, struct json_writer *w)
         const struct view_document *d = view_document_at(x->view, i);
         struct err err;
         if ((view_webhook_is_disabled(x->view, d) ||
-             webhook_is_paused_by_restore(view_webhook_by_name(x->view, d->name)) ||
              view_webhook_check(x->view, &d->document->webhook, &err) != 0) &&
             viewer_sees_document(&viewer, d->document) != VISIBLE_NOT)
             json_put_string(w, d->name);

@@ -71,7 +71,7 @@ static const char *state_of_runner(const struct webhook_runner *r, const char **
         return "disabled";
     }
     if (r->is_paused) {
-        *reason = "it is paused; run writ webhook resume";
+        *reason = "writ webhook pause has stopped it; run writ webhook resume";
         return "paused";
     }
     if (*reason != NULL)
@@ -88,10 +88,7 @@ static const char *state_of_runner(const struct webhook_runner *r, const char **
 static void report_state(struct webhook_runner *r)
 {
     const char *reason, *state = state_of_runner(r, &reason);
-    bool is_stalled =
-        reason != NULL && r->document != NULL &&
-        (!r->is_paused ||
-         webhook_is_paused_by_restore(view_webhook_by_name(gateway_view(r->gateway), name_of(r))));
+    bool is_stalled = reason != NULL && r->document != NULL && !r->is_paused;
     if (is_stalled == r->is_stalled)
         return;
     r->is_stalled = is_stalled;

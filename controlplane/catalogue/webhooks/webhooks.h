@@ -9,7 +9,6 @@
 #define META_WEBHOOK "webhook/" /* followed by the name */
 #define WEBHOOK_NO_SECRET                                                                          \
     "the webhook was restored and has no secret; run writ webhook secret with --set or --rotate"
-#define WEBHOOK_RESTORED "restored from a backup" /* the reason of a restore's pause */
 
 enum {
     WEBHOOKS_MAX = 1000,
@@ -85,12 +84,6 @@ int64_t webhook_start_offset(const struct webhook_start *s, const struct view_to
 static inline bool webhook_has_secret(const struct view_webhook *w)
 {
     return w != NULL && w->keys.secret_n > 0;
-}
-
-/* Nobody has chosen such a pause, so it counts as a failure. `w` may be NULL. */
-static inline bool webhook_is_paused_by_restore(const struct view_webhook *w)
-{
-    return w != NULL && w->is_paused && slice_eq_str(w->pause_reason, WEBHOOK_RESTORED);
 }
 
 /* Its own delays apply only if the topic can have dead letters. Both may be NULL. */

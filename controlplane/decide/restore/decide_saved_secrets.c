@@ -7,8 +7,7 @@
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/decisions.h"
 
-/* A pause and headers that were set while the webhook had no secret are newer than the backup.
- * A restore cannot tell a rehearsal from a disaster, so the webhook waits until it is resumed. */
+/* A pause and headers that were set while the webhook had no secret are newer than the backup. */
 static bool merge_webhook_state(struct plan *p, struct slice name, struct slice *content)
 {
     const struct view_webhook *own = view_webhook_by_name(p->v, name);
@@ -16,12 +15,7 @@ static bool merge_webhook_state(struct plan *p, struct slice name, struct slice 
     struct unpack u = unpack_of(*content);
     if (!unpack_webhook(&u, NULL, &w) || !webhook_has_secret(&w))
         return false;
-    if (!w.is_paused) {
-        bool is_own = own && own->is_paused;
-        w.is_paused = true;
-        w.paused_by = is_own ? own->paused_by : p->r->principal;
-        w.pause_reason = is_own ? own->pause_reason : SLICE_LIT(WEBHOOK_RESTORED);
-    }
+    w.is_paused |= own && own->is_paused;
     if (own && own->headers.n > 0)
         w.headers = own->headers;
     *content = webhook_state_encode(&w, plan_level(p), &p->arena);

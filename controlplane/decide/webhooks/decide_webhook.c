@@ -147,10 +147,6 @@ static bool rotate(struct plan *p, struct view_webhook *state)
     state->old_keys = keeps ? state->keys : (struct webhook_keys){0};
     state->old_until_ms = keeps ? p->r->now_ms + r->keep_ms : 0;
     state->keys = new_keys(p, p->r->name);
-    if (webhook_is_paused_by_restore(state)) { /* like one that was restored without a secret */
-        state->is_paused = false;
-        state->paused_by = state->pause_reason = SLICE_NULL;
-    }
     if (r->secret.n) {
         memset(state->keys.secret, 0, sizeof state->keys.secret);
         memcpy(state->keys.secret, r->secret.p, r->secret.n);

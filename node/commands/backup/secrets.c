@@ -10,7 +10,6 @@
 #include "base/json_write.h"
 #include "base/problem.h"
 #include "base/text_encoding.h"
-#include "catalogue/webhooks/webhooks.h"
 #include "policy/plan_code.h"
 
 #include <errno.h>
@@ -512,7 +511,7 @@ void secrets_report(struct location *p, const struct manifest *m, const struct c
 }
 
 static int import_document_secret(const struct cli *c, const uint8_t *key, const cJSON *item,
-                                  size_t *restored, bool *has_webhooks)
+                                  size_t *restored)
 {
     const char *name = answer_text(item, "name");
     struct answer a = {0};
@@ -523,9 +522,7 @@ static int import_document_secret(const struct cli *c, const uint8_t *key, const
                       answer_text(a.json, "detail"));
     else if (rc == 0 && a.status != 200)
         rc = answer_tell(&a);
-    bool is_restored = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "restored"));
-    *restored += is_restored ? 1 : 0;
-    *has_webhooks |= is_restored && slice_starts(slice_str(name), SLICE_LIT(META_WEBHOOK));
+    *restored += cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "restored")) ? 1 : 0;
     answer_free(&a);
     return rc;
 }
@@ -537,21 +534,17 @@ int secrets_restore_documents(struct location *p, const struct manifest *m, cons
     cJSON *saved;
     struct err err;
     size_t restored = 0;
-    bool has_webhooks = false;
     if (!cli_flag(c, "secrets") || cli_flag(c, "dry-run"))
         return 0;
     int rc = read_document_secrets(p, m, &saved, &err) != 0 ? parts_fail(&err) : 0;
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(saved, "items"))
     {
         if (rc == 0)
-            rc = import_document_secret(c, key->key, item, &restored, &has_webhooks);
+            rc = import_document_secret(c, key->key, item, &restored);
     }
     if (restored > 0)
         (void)printf("Restored %zu %s of webhooks and links.\n", restored,
                      restored == 1 ? "secret" : "secrets");
-    if (has_webhooks)
-        (void)puts("The webhooks are paused, so that a rehearsal calls no real receiver. If this "
-                   "cluster replaces the original, run writ webhook resume NAME for each.");
     cJSON_Delete(saved);
     return rc;
 }

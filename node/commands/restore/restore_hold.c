@@ -1,7 +1,6 @@
 #include "commands/restore/steps.h"
 
 #include "base/codec.h"
-#include "base/json_read.h"
 #include "catalogue/kept_records.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/retention.h"
@@ -132,21 +131,6 @@ static bool is_all_held(const struct cli *c)
     return is_held;
 }
 
-static void print_stopped_webhooks(const struct cli *c)
-{
-    struct answer a = {0};
-    struct json_doc doc = {0};
-    if (answer_any(c, "GET", "/v1/status", NULL, &a) == 0 &&
-        json_parse(&doc, bytes_slice(&a.body), NULL, NULL) == 0) {
-        uint32_t names = json_find(&doc, 0, "stopped_webhooks");
-        JSON_EACH (i, &doc, names)
-            (void)printf("Not delivering: see writ describe webhook %.*s\n",
-                         SLICE_FMT(json_raw(&doc, i)));
-    }
-    json_free(&doc);
-    answer_free(&a);
-}
-
 int restore_hold_open(const struct cli *c)
 {
     struct answer a = {0};
@@ -163,8 +147,6 @@ int restore_hold_open(const struct cli *c)
         (void)puts(cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "was_held"))
                        ? "Opened: clients are admitted under the current contracts and Grants."
                        : "Nothing was held.");
-    if (exit == 0)
-        print_stopped_webhooks(c);
     answer_free(&a);
     return exit;
 }

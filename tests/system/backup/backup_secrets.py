@@ -6,7 +6,7 @@ from suites import suite
 from support.events_node import EventsNode
 from support.webhook_receiver import POLICY, Receiver, apply, writ
 
-from node import Node, main, wait
+from node import Node, main
 
 GOVERNED = "--governance", "on"
 SHOP = {"kind": "Team", "name": "shop"}, POLICY, {"kind": "Topic", "name": "shop.t", "team": "shop", "value": {"format": "bytes"}}
@@ -45,22 +45,6 @@ def test_the_doctor_reports_what_the_last_backup_lacks():
         assert len(n.http("GET", "/v1/audit?action=backup.secrets")[1]["items"]) == 1
         token = writ(n, "token", "add", "ada", "--role", "administrator").strip()
         assert n.events("POST", "/v1/backups/secrets", {"key": "0" * 64}, token=token, admin=True).status == 403
-
-
-def test_a_restored_webhook_waits_until_it_is_resumed():
-    with EventsNode(*GOVERNED) as old, EventsNode(*GOVERNED) as new, Receiver() as receiver:
-        place, secrets = f"{old.base}/b", options(old)
-        writer = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.t"], "principals": ["admin"]}
-        apply(old, *SHOP, writer, receiver.hook("mail", "shop.t"), receiver.hook("rotated", "shop.t"))
-        writ(old, "backup", place, *secrets)
-        assert "writ webhook resume NAME" in writ(new, "restore", place, *secrets)
-        assert "Not delivering: see writ describe webhook mail" in writ(new, "restore", "--open")
-        writ(new, "send", "shop.t", "one")
-        wait(lambda: new.metric("writ_webhook_stalled") == 2)
-        assert "restored from a backup" in writ(new, "describe", "webhook", "mail") and not receiver.deliveries
-        writ(new, "webhook", "resume", "mail")
-        writ(new, "webhook", "secret", "rotated", "--rotate")
-        wait(lambda: len(receiver.deliveries) >= 2 and new.metric("writ_webhook_stalled") == 0)
 
 
 @suite("soak")
