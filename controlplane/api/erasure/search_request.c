@@ -2,7 +2,6 @@
 
 #include "api/access/seal.h"
 #include "base/codec.h"
-#include "base/name_summary.h"
 #include "catalogue/access/disclosure.h"
 #include "catalogue/masks/view_personal.h"
 
@@ -113,8 +112,8 @@ static const struct {
     {"permission", "the caller lacks a permission or the membership of its team"},
     {"restoring", "it is being restored"},
     {"copies", "there are too many records to find their copies by content"},
-    {"deleted", "some offsets were cut or have expired, so their records are erased from "
-                "copies by offset alone"},
+    {"deleted", "some offsets were cut or have expired; the erasure removes their bytes from the "
+                "nodes, but not their copies in backups, retry or dead-letter topics"},
     {"skipped",
      "some offsets were skipped, so their records are erased from copies by offset alone"},
     {"unread-tombstones",
@@ -278,43 +277,6 @@ static bool select_topics(struct api_ctx *x, const struct search_request *r, sea
     return is_valid;
 }
 
-enum { TOPICS_NAMED_MAX = 5 };
-
-static bool has_numeric_id(const struct search_subjects *s)
-{
-    for (size_t i = 0; i < s->n; i++)
-        if (slice_to_int(s->id[i], INT64_MAX) >= 0)
-            return true;
-    return false;
-}
-
-/* Customers and employees are numbered independently, and personal.subject does not say whose
- * numbers a topic has. Where there is a choice of topics, the caller must make it. */
-static bool check_unambiguous(struct api_ctx *x, const struct search_request *r,
-                              search_denial *denial, const struct view_topic *const *topic,
-                              size_t n)
-{
-    struct name_summary without_kind = {.arena = x->arena, .shown_max = TOPICS_NAMED_MAX};
-    size_t allowed_n = 0;
-    if (BODY_HAS_VALUE(r->body, topics) || !has_numeric_id(&r->subjects))
-        return true;
-    for (size_t i = 0; i < n; i++) {
-        const struct subject_items items = search_subject_items(x->view, topic[i]);
-        if (search_origin(x->view, topic[i]) != topic[i] || denial(x, topic[i]))
-            continue;
-        allowed_n++;
-        if (!subject_items_have_kinds(&items))
-            name_summary_add(&without_kind, view_topic_name(topic[i]));
-    }
-    if (allowed_n < 2 || without_kind.n == 0)
-        return true;
-    api_problem(x, 422, "personal.kind-required",
-                "a number can stand for different people in different topics. Select the topics "
-                "with --topic, or give the kind of the ID in personal.subjects of %s",
-                name_summary_text(&without_kind));
-    return false;
-}
-
 bool search_request_add_topics(struct api_ctx *x, struct search_request *r, search_denial *denial,
                                unsigned wants, struct record_search *s, struct search_gaps *gaps)
 {
@@ -323,8 +285,7 @@ bool search_request_add_topics(struct api_ctx *x, struct search_request *r, sear
     size_t n = 0;
     bool has_unseen = false, has_allowed = false;
     if (!select_topics(x, r, denial, topic, &n) ||
-        !search_subjects_choose_kind(x, &r->subjects, topic, n) ||
-        !check_unambiguous(x, r, denial, topic, n))
+        !search_subjects_choose_kind(x, &r->subjects, topic, n))
         return false;
     for (size_t i = 0; i < n; i++) {
         const struct view_topic *t = topic[i];

@@ -51,18 +51,6 @@ def test_every_place_of_the_kind_counts(n: LinkNode) -> None:
     assert (report["state"], report["kind"], offsets(n, "shop.calls")) == ("done", "customer", [2, 3]), report
 
 
-def test_a_number_without_a_kind_needs_its_topics(n: LinkNode) -> None:
-    make(n, "shop.visits", {"/id": "customer"})
-    for name in "shop.buyers", "shop.staff":
-        make_without_kind(n, name, "/id")
-        write(n, name, {"id": 4242}, {"id": 1})
-    for command in ("erase", "--reference", "DSR-17", *LOSES), ("personal", "export"):
-        said = n.command(*command, "--subject", "4242", "--kind", "customer", code=1).stderr
-        assert "--topic" in said and "shop.staff" in said, said
-    erase(n, "--subject", "4242", "--topic", "shop.buyers")
-    assert (offsets(n, "shop.buyers"), offsets(n, "shop.staff")) == ([1], [0, 1])
-
-
 def test_an_address_ignores_case(n: LinkNode) -> None:
     make(n, "shop.letters", {"key": "email", "/cc": "email"})
     make_without_kind(n, "shop.older", "/mail")
