@@ -67,10 +67,15 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
     bytes_add_str(out, n == 1 ? ",),\n" : "),\n");
 }
 
+/* Empty if the document leaves it to the cluster, from which the producer then learns it. A topic
+ * that was created with the edition has murmur2, which a node of release 0.7.0 does not report. */
 static struct slice partitioner_of(const struct json_doc *doc, uint32_t k, struct arena *a)
 {
     struct slice hash = json_string_or_null(doc, topic_field(doc, k, "key", "partitioner"), a);
-    return hash.n ? hash : SLICE_LIT("murmur2");
+    uint32_t edition = json_get(doc, k, "edition");
+    bool has_edition =
+        json_type(doc, edition) != JSON_NULL && !json_string_is(doc, edition, SLICE_LIT("none"));
+    return !hash.n && has_edition ? SLICE_LIT("murmur2") : hash;
 }
 
 void generated_note_partitioner(struct generated *g, const struct json_doc *doc, uint32_t contract)
@@ -258,13 +263,6 @@ static void put_coding(const struct coding *c, struct slice topic, const char *i
     }
 }
 
-static bool assumes_partitioner(const struct json_doc *doc, uint32_t k)
-{
-    uint32_t partitions = json_get(doc, k, "partitions");
-    return json_type(doc, topic_field(doc, k, "key", "partitioner")) == JSON_NULL &&
-           json_type(doc, partitions) != JSON_NULL && !slice_eq_str(json_raw(doc, partitions), "1");
-}
-
 static void put_module(struct package *p, const struct json_doc *doc, uint32_t k,
                        struct slice topic)
 {
@@ -294,8 +292,6 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     bytes_add_str(&text, ")\n");
     generated_note(p->out, topic, messages_finish(&messages, &text));
     add_file(p, arena_printf(a, "%.*s.py", SLICE_FMT(name)), arena_copy(a, bytes_slice(&text)));
-    if (assumes_partitioner(doc, k))
-        p->out->file[p->out->files_n - 1].assumes_murmur2 = topic;
     names_free(&m.classes);
     bytes_free(&m.text);
     bytes_free(&m.imports);

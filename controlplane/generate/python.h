@@ -9,9 +9,6 @@
 struct generated_file {
     const char *path; /* "contracts/shop_orders.py" */
     struct slice text;
-    /* In the default package: the module's topic, if it has several partitions, and its document
-     * leaves the partitioner to a default. Otherwise empty. */
-    struct slice assumes_murmur2;
 };
 
 struct generated {

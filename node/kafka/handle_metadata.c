@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "catalogue/view_defaults.h"
+#include "policy/partitioner.h"
 
 struct metadata_work {
     int16_t *error; /* per requested topic: what automatic creation said */
@@ -155,6 +156,26 @@ static void metadata_all(struct broker *b, struct request_row *row,
     }
 }
 
+/* The generated producer must know the partitioner that is in force, and Metadata is the only
+ * request in which its client can ask. The response to a request for one topic therefore has a
+ * second entry, "TOPIC:PARTITIONER". No topic can have that name, so the client ignores it. */
+static void metadata_add_partitioner(struct broker *b, struct request_row *row,
+                                     struct wire_metadata_response *resp)
+{
+    if (resp->topics_n != 1 || resp->topics[0].error_code || !row->conn ||
+        !software_is_own_package(row->conn))
+        return;
+    const struct topic_row *t = topic_by_name(b, resp->topics[0].name);
+    const struct contract *contract = t ? t->view->contract : NULL;
+    const char *partitioner = contract ? partitioner_name(contract->key.partitioner) : NULL;
+    if (!partitioner)
+        return;
+    struct wire_metadata_response_topic *o = &resp->topics[resp->topics_n++];
+    *o = wire_metadata_response_topic_default;
+    o->name = slice_str(arena_printf(&row->arena, "%.*s:%s", SLICE_FMT(t->name), partitioner));
+    o->error_code = WIRE_E_INVALID_TOPIC_EXCEPTION;
+}
+
 static void metadata_answer(struct broker *b, struct request_row *row)
 {
     const struct wire_metadata_request *req = row->request;
@@ -166,9 +187,10 @@ static void metadata_answer(struct broker *b, struct request_row *row)
     if (metadata_is_all(row)) {
         metadata_all(b, row, m, &resp);
     } else {
-        resp.topics = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.topics);
+        resp.topics = arena_alloc(&row->arena, ((size_t)req->topics_n + 1) * sizeof *resp.topics);
         for (int32_t i = 0; i < req->topics_n; i++)
             resp.topics_n += metadata_one(b, row, i, m, &resp.topics[resp.topics_n]);
+        metadata_add_partitioner(b, row, &resp);
     }
     row_answer(b, row, &resp);
 }

@@ -99,30 +99,6 @@ static void remove_old(const char *folder, const struct generated *g, const char
     bytes_free(&path);
 }
 
-/* A file does not tell which partitioner its topic has kept or taken from a Policy. Fails if the
- * default would replace another one in the package that `folder` holds. */
-static int check_partitioners(const char *folder, const struct generated *g)
-{
-    int rc = 0;
-    for (const struct generated_file *f = g->file; f < g->file + g->files_n; f++) {
-        struct bytes path = {0}, old = {0};
-        struct err err;
-        bytes_printf(&path, "%s/%s", folder, f->path);
-        if (f->assumes_murmur2.n > 0 &&
-            file_read(bytes_cstr(&path), CLI_FILE_MAX_BYTES, &old, &err) == 0 &&
-            has_text(&old, module_mark) && !has_text(&old, "\n    partitioner=\"murmur2\","))
-            rc = cli_fail(CLI_REFUSED,
-                          "%.*s: the keys could move to other partitions, because %s does not "
-                          "select murmur2, which is the default: state key.partitioner in the "
-                          "file, as writ get topic %.*s -o json shows it",
-                          SLICE_FMT(f->assumes_murmur2), bytes_cstr(&path),
-                          SLICE_FMT(f->assumes_murmur2));
-        bytes_free(&path);
-        bytes_free(&old);
-    }
-    return rc;
-}
-
 static int write_all(const char *folder, const struct generated_async *all)
 {
     const struct generated *g = &all->package;
@@ -180,9 +156,7 @@ int cli_generate_python(struct cli *c)
             rc = cli_fail(CLI_REFUSED, "%s", all.error);
         else if (g->topics_n == 0)
             rc = cli_fail(CLI_REFUSED, "there are no topics with a contract to generate code from");
-        else if (cli_value(c, "file") != NULL)
-            rc = check_partitioners(folder, g);
-        if (rc == 0)
+        else
             rc = write_all(folder, &all);
         generated_free(g);
     }

@@ -223,8 +223,8 @@ static void note_rules(struct notes *x, const struct fetched *status)
     note_runbooks(x, status);
     /* A cluster knows neither its clients' code, nor the tickets that it has issued, nor its
      * containers. */
-    note(x, "If you generate Python with `-f`, first state each topic's `key.partitioner` and "
-            "`value.formats` in its file, or keys can move to other partitions.");
+    note(x, "If you generate Python with `-f`, first state each topic's `value.formats` in its "
+            "file, or the package can reject values that the topic accepts.");
     note(x, "If you issue tickets, name keys and headers in their `include`, or they will be "
             "left out.");
     note(x, "If a node runs in a container with a memory limit, `memory-limit` will default "

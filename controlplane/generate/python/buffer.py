@@ -18,6 +18,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._exit_status import fail_at_exit, run_at_child_exit
+from ._routing import PARTITIONERS
 from ._sending import Outgoing, Sender
 from ._sign import Refusal
 
@@ -27,7 +28,6 @@ _DROPPED_MAX = 16  # Producers that go on sending overdue records although the a
 _COPIES_MAX = 10_000  # failures that are kept for their caller after another one was told of them
 _SHOWN_MAX = 200  # bytes of a key or value in a message
 _NAMED_MAX = 10  # records in the message of an exception
-PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random"}
 _log = logging.getLogger("writ")
 _task: contextvars.ContextVar[weakref.ref[Any] | None] = contextvars.ContextVar("writ_task", default=None)
 

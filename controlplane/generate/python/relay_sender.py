@@ -12,10 +12,10 @@ from typing import Any, NamedTuple
 
 import confluent_kafka
 
-from ._buffer import PARTITIONERS, client_settings
+from ._buffer import client_settings
 from ._outbox_table import Frame, Route, route_of
 from ._relay import DRAIN_SECONDS, STALL_SECONDS, Entry
-from ._routing import Layout
+from ._routing import PARTITIONERS, Layout
 from ._sending import _ANY, Outgoing, Sender, _Lane
 from ._sign import Refusal, Signer
 from ._values import Invalid

@@ -19,6 +19,7 @@ from confluent_kafka import admin  # noqa: F401
 
 from ._murmur import TOGETHER_MIN, murmur2, murmur2_of_all
 
+PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random"}  # librdkafka's names for those of contracts
 _LOOKUP_S = 5.0
 _LOOKUP_WITHOUT_THREAD_S = 1.0
 _PATIENCE_S = 0.25  # for a lookup, if an earlier result can be used instead
@@ -75,6 +76,7 @@ class Layout:
         self._topic = topic
         self.count: int | None = None  # None: no node has responded yet. 0: the response was an error.
         self.led: set[int] = set()  # the partitions that have a leader
+        self.partitioner: str | None = None  # the last one that a node has named, under librdkafka's name
         self.asked = self._learned = -math.inf
         self._results: list[Any] | None = None  # of the running lookup, whose thread appends to it
 
@@ -97,17 +99,21 @@ class Layout:
         return self.count is not None and (self._results is None or now - self.asked > _PATIENCE_S)
 
     def _look(self, client: Any, timeout_s: float, results: list[Any]) -> None:
+        partitioner = None
         try:
-            partitions = client.list_topics(self._topic, timeout_s).topics[self._topic].partitions
+            topics = client.list_topics(self._topic, timeout_s).topics
+            partitions = topics[self._topic].partitions
+            # The node names the contract's partitioner in an additional entry.
+            partitioner = next((own for name, own in PARTITIONERS.items() if f"{self._topic}:{name}" in topics), None)
         except Exception as error:  # noqa: BLE001 (the client reports it for each record)
             is_silent = isinstance(error, confluent_kafka.KafkaException) and error.args[0].code() in _NO_RESPONSE
             partitions = None if is_silent else {}
-        results.append((partitions, time.monotonic()))
+        results.append((partitions, partitioner, time.monotonic()))
 
-    def _learn(self, partitions: Any, received: float) -> None:
+    def _learn(self, partitions: Any, partitioner: str | None, received: float) -> None:
         if partitions is None:
             return
-        self._learned = received
+        self._learned, self.partitioner = received, partitioner or self.partitioner
         if partitions:
             self.count, self.led = len(partitions), {number for number, one in partitions.items() if one.leader >= 0}
         else:  # a key stays in its partition, because the error may be temporary

@@ -31,9 +31,10 @@ _LOOKUPS_MAX = 16  # at the same time
 _LEADERS_AGE_MAX_S, _COUNT_AGE_MAX_S = 1.0, 10.0  # of a Layout that is used
 _STALLED_S = 0.1  # a partition whose round takes longer gets no records that can go elsewhere
 _REPORT_DELAY_S = 1.5  # the client looks for expired records once per second
-_ANY = -1  # as a partition: the client chooses
+_ANY = -1  # as a partition: none is chosen yet
+_NOWHERE = 2**31 - 1  # as a partition: the client reports why the topic is unusable, or else _UNKNOWN_PARTITION
 _BATCH_OVERHEAD, _RECORD_OVERHEAD, _HEADER_OVERHEAD = 512, 36, 10  # upper bounds, in bytes
-_TOO_LARGE, _TIMED_OUT, _OTHER_RECORD = 10, -192, -138
+_TOO_LARGE, _TIMED_OUT, _OTHER_RECORD, _UNKNOWN_PARTITION = 10, -192, -138, -190
 _ID_REUSED = 92  # DUPLICATE_RESOURCE, which the cluster sends only to _SOFTWARE
 _ONE_FAILS_ALL = (_TOO_LARGE, 18, 32, 87, _ID_REUSED, _OTHER_RECORD)  # errors that a single record can cause for its batch
 _SOFTWARE = "confluent-kafka-python-writ"  # the cluster then rejects a different record with a known `once` ID
@@ -90,6 +91,12 @@ class _Lane:
 
 def _code(record: Outgoing) -> int:
     return int(record.error.code()) if isinstance(record.error, confluent_kafka.KafkaError) else 0
+
+
+def _was_early(record: Outgoing) -> bool:
+    """Whether the client has found the topic, of which nothing was known when the record was given to it."""
+    error = record.error.args[0] if isinstance(record.error, confluent_kafka.KafkaException) else record.error
+    return record.partition == _NOWHERE and isinstance(error, confluent_kafka.KafkaError) and error.code() == _UNKNOWN_PARTITION
 
 
 def _refusal_of(record: Outgoing, together: int) -> Refusal:
@@ -303,7 +310,8 @@ class Sender:
             return
         choices: list[int] = []
         sticky = size = 0
-        for record, hashed in zip(waiting, key_hashes(self._partitioner, [record.key for record in waiting]), strict=True):
+        hashes = key_hashes(layout.partitioner or self._partitioner, [record.key for record in waiting])
+        for record, hashed in zip(waiting, hashes, strict=True):
             if hashed is not None:
                 record.partition = hashed % count
             else:
@@ -335,6 +343,9 @@ class Sender:
             lane.again = {partition: batches for partition, batches in lane.again.items() if batches}
         elif takes_new and lane.waiting:
             lane.round = self._next_round(lane)
+            if lane.round[0].partition == _ANY:  # the topic has no partitions, and the client would not know its partitioner
+                for record in lane.round:
+                    record.partition = _NOWHERE
         if lane.round:
             lane.started, lane.unstored = time.monotonic(), len(lane.round)
             self._produce(lane)
@@ -344,8 +355,13 @@ class Sender:
         if not lane.unstored:
             return
         attempts = collections.defaultdict(list)
+        for record in reversed(records):
+            if _was_early(record) and not record.is_reported:
+                record.partition, record.error, layout.count = _ANY, None, layout.count or None
+                lane.waiting.appendleft(record)
         for record in records:
-            attempts[record.partition].append(record)
+            if record.partition != _ANY:
+                attempts[record.partition].append(record)
         for partition, attempt in attempts.items():
             final, batches = sort_out(attempt)
             for record, why in final:
@@ -371,10 +387,8 @@ class Sender:
         return chosen
 
     def _produce(self, lane: _Lane) -> None:
-        def delivered(record: Outgoing, error: Any, message: Any) -> None:
+        def delivered(record: Outgoing, error: Any, _: Any) -> None:
             record.error = error
-            if record.partition == _ANY and message.partition() is not None:
-                record.partition = message.partition()
             lane.reports.append(record)
             self._reporting = True
 

@@ -1,6 +1,7 @@
 """The generated Python package: its files, the defaults that it assumes, and its Producer during an outage."""
 import concurrent.futures
 import contextlib
+import dataclasses
 import importlib
 import itertools
 import json
@@ -12,6 +13,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import zlib
 
 import confluent_kafka
 from confluent_kafka.admin import AdminClient, NewTopic
@@ -92,25 +94,39 @@ def test_a_package_has_the_defaults_of_its_contracts():
     with tempfile.TemporaryDirectory() as base:
         generate(os.path.join(base, "p"), topics=topics)
         plain, keeping, stating = (pathlib.Path(base, "p/p", topic["name"] + ".py").read_text() for topic in topics)
-    assert 'partitioner="murmur2"' in plain and "formats_count=True" in plain
+    assert "partitioner" not in plain and "formats_count=True" in plain
     assert "partitioner" not in keeping and "formats_count" not in keeping
     assert 'partitioner="crc32"' in stating
 
 
-def test_a_default_does_not_replace_the_partitioner_of_a_package():
-    single, spread = TOPICS[:2]
-    with tempfile.TemporaryDirectory() as base:
-        def generated(*topics):
-            pathlib.Path(base, "topics.json").write_text(json.dumps(topics))
-            done = subprocess.run([os.path.abspath(node.BINARY), "generate", "python", "p", "-f", "topics.json"], cwd=base,
-                                  capture_output=True, text=True, check=False)
-            return done.returncode, done.stderr, pathlib.Path(base, "p/p/spread.py").read_text()
+def test_keys_go_where_the_contract_in_the_cluster_puts_them(n):
+    """The package's file names no partitioner. Half of the topics are created while their records wait."""
+    hashes = {"any": zlib.crc32, "crc32": zlib.crc32, "murmur2": n.module("_murmur").murmur2}
+    m, keys = n.module("spread"), [f"key-{i}" for i in range(20)]
+    topics = [(f"by-{name}{suffix}", name) for suffix in ("", "-new") for name in hashes]
+    documents = [TOPICS[1] | {"name": topic, "key": {"partitioner": name}} for topic, name in topics]
+    n.change("POST", "/v1/apply", {"documents": documents[:3]})
+    with n.package.Producer({"bootstrap.servers": n.kafka, "log_level": 0}) as producer:
+        for (topic, _), (i, key) in itertools.product(topics, enumerate(keys * 2)):
+            producer.send(dataclasses.replace(m.TOPIC, name=topic), m.Order(id=i, total_cents=GOOD), key=key)
+        with contextlib.suppress(TimeoutError):
+            producer.flush(1)
+        n.change("POST", "/v1/apply", {"documents": documents[3:]})
+    for topic, name in topics:
+        sent = [(hashes[name](key.encode()) % 7, key, i) for i, key in enumerate(keys * 2)]
+        assert stored(n, topic, range(7)) == sorted(sent, key=lambda record: record[0]), topic
 
-        for earlier in "any", "crc32":
-            code, _, module = generated(*(topic | {"key": {"partitioner": earlier}} for topic in (single, spread)))
-            refused, told, left = generated(single, spread)
-            assert (code, refused, left) == (0, 1, module) and "spread: the keys could move" in told and told.count("could move") == 1, told
-        assert generated(single, spread | {"key": {"partitioner": "murmur2"}}) == generated(single, spread)
+
+def test_a_topic_without_partitions_is_reported(n):
+    m = n.module("spread")
+    producer = n.package.Producer({"bootstrap.servers": n.kafka, "log_level": 0, "topic.metadata.propagation.max.ms": 0})
+    for name in "absent", "absent", "in valid":
+        producer.send(dataclasses.replace(m.TOPIC, name=name), m.Order(total_cents=GOOD), key="k")
+        try:
+            producer.flush(100)
+            raise AssertionError(f"{name} has stored it")
+        except n.package.NotSent as error:
+            assert len(error.records) == 1 and not error.pending, error
 
 
 def test_keys_go_where_librdkafka_puts_them(n):

@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -40,6 +41,14 @@ CHANNELS = {
 # The last record of `events` and of `envelopes` is a message that CHANNELS lacks.
 EVENTS = (("created", '{"id":"a"}'), ("updated", '{"id":"b"}'), ("paid", '{"cents":5}'), ("imported", '{"id":"c"}'))
 ENVELOPES = [json.dumps({"type": name, "itemId": "a"}) for name in ("added", "removed", "moved")]
+SEND_KEYS = """
+import sys
+from p import Producer, kept, safe
+with Producer(sys.argv[1]) as producer:
+    for number in range(20):
+        producer.send(kept.TOPIC, b"value", key=str(number))
+        producer.send(safe.TOPIC, b"value", key=str(number))
+"""
 _runs = itertools.count()
 
 
@@ -95,6 +104,33 @@ def test_results_agree_for_asyncio() -> None:
     with shop() as n:
         old = results(n, PREVIOUS, "same", ASYNCIO)
         assert_same(old, results(n, MAIN, "same", ASYNCIO))
+
+
+@needs("0.7.0")
+def test_a_package_from_a_file_leaves_the_keys_in_their_partitions() -> None:
+    topic = {"kind": "Topic", "team": "shop", "partitions": 7, "value": {"format": "bytes"}}
+    documents = [{"kind": "Team", "name": "shop"}, topic | {"name": "kept"}, topic | {"name": "safe", "edition": 2027},
+                 {"kind": "Producer", "name": "web", "team": "shop", "topics": ["*"], "principals": ["anonymous"]}]
+    n = node.Node()
+    program = n.env["WRIT_BINARY"] = shutil.copy(program_of("0.7.0"), n.base)
+
+    def send(release: str) -> None:
+        base = tempfile.mkdtemp(dir=n.base)
+        subprocess.run([program_of(release), "generate", "python", "p", "-f", "../topics.json"], cwd=base, check=True, capture_output=True)
+        subprocess.run([sys.executable, "-c", SEND_KEYS, n.kafka], cwd=os.path.join(base, "p"), check=True, timeout=200)
+
+    with n:
+        pathlib.Path(n.base, "topics.json").write_text(json.dumps(documents))
+        n.change("POST", "/v1/apply", {"documents": documents})
+        send("0.7.0")
+        send(MAIN)
+        n.call("term", "1")
+        os.replace(shutil.copy(program_of(MAIN), program + ".new"), program)
+        n.start()
+        send(MAIN)
+        for name in "kept", "safe":
+            places = n.kcat("-C", "-t", name, "-e", "-q", "-f", "%k %p\n").stdout.splitlines()
+            assert (len(places), len(set(places))) == (60, 20), (name, places)
 
 
 def assert_is_replaced(release: str, *kinds: tuple[str, ...]) -> None:
