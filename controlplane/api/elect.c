@@ -5,31 +5,24 @@
 
 #include "api/accepts_loss.h"
 #include "catalogue/deferral.h"
-#include "catalogue/history/partition_history.h"
 #include "catalogue/partition.h"
-#include "catalogue/restore/last_backup.h"
 
 #define GUARD        "loses-records"
 #define REFILL_GUARD "prevents-refill"
 
-static bool accepts(struct api_ctx *x, const char *guard)
+bool api_accepts_loss(struct api_ctx *x)
 {
     struct slice rest = api_query(x, "accept");
     while (rest.n) {
         size_t n = 0;
         while (n < rest.n && rest.p[n] != ',')
             n++;
-        if (slice_eq_str(slice_of(rest.p, n), guard))
+        if (slice_eq_str(slice_of(rest.p, n), GUARD))
             return true;
         n += n < rest.n;
         rest = slice_of(rest.p + n, rest.n - n);
     }
     return false;
-}
-
-bool api_accepts_loss(struct api_ctx *x)
-{
-    return accepts(x, GUARD);
 }
 
 /* The partition of the path; false: answered. */
@@ -117,22 +110,14 @@ static void refuse_conflict(struct api_ctx *x, const struct view_topic *t, int32
                 number, SLICE_FMT(t->name), c->node[0], c->node[1], (long long)c->offset, advice);
 }
 
-/* Would producers write at offsets whose records a backup may have? A refill keeps them out. The
- * replicas of a conflict have used the offsets already, and a standby copies from its primary. */
-static bool prevents_refill(const struct view *v, const struct view_topic *t, int32_t number)
-{
-    return view_is_in_a_backup(v) && site_originates(&v->site) &&
-           !view_history(t, number).refilling && !view_conflict_of(t, number);
-}
-
-static void refuse_before_refill(struct api_ctx *x, const struct view_topic *t, int32_t number)
+static void refuse_before_refill(struct api_ctx *x, struct slice topic, int32_t number)
 {
     api_problem(x, 422, REFILL_GUARD,
                 "a backup may have records of partition %d of %.*s that the elected replica lacks. "
                 "They cannot be restored once producers have reused their offsets. Run writ "
                 "restore LOCATION --beside --topic %.*s --accept " GUARD " instead, which also "
                 "elects a leader. To go on without the backup, also accept " REFILL_GUARD,
-                number, SLICE_FMT(t->name), SLICE_FMT(t->name));
+                number, SLICE_FMT(topic), SLICE_FMT(topic));
 }
 
 /* The node of the query, or -1 without one; false: answered. */
@@ -176,6 +161,10 @@ static void on_elected(struct api_ctx *x, struct api_pending *p, const struct re
     const struct result_partition *o = r->partitions.n ? &r->partitions.item[0] : NULL;
     if (r->code || !o) {
         api_problem_result(x, r);
+        return;
+    }
+    if (strcmp(o->reason, REFILL_GUARD) == 0) {
+        refuse_before_refill(x, p->name, p->node);
         return;
     }
     if (o->code) {
@@ -233,12 +222,8 @@ void api_elect_leader(struct api_ctx *x)
             refuse_loss(x, t, number, next);
         return;
     }
-    if (unclean && at->leader < 0 && prevents_refill(x->view, t, number) &&
-        !accepts(x, REFILL_GUARD)) {
-        refuse_before_refill(x, t, number);
-        return;
-    }
     struct request *r = api_request_new(x, REQUEST_ELECT);
+    api_take_accept(x, r);
     struct request_partition *one = arena_zalloc(&r->arena, 1, sizeof *one);
     /* Without the guard, the election stays clean even if the leader goes at this moment. */
     *one = (struct request_partition){

@@ -79,6 +79,13 @@ const char *cli_value_at(const struct cli *c, const char *name, size_t i)
     return NULL;
 }
 
+void cli_join_values(const struct cli *c, const char *name, struct bytes *out)
+{
+    const char *value;
+    for (size_t i = 0; (value = cli_value_at(c, name, i)) != NULL; i++)
+        bytes_printf(out, "%s%s", i > 0 ? "," : "", value);
+}
+
 const char *cli_value(const struct cli *c, const char *name)
 {
     for (size_t k = c->given_n; k > 0; k--) {

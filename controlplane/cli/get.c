@@ -581,7 +581,6 @@ int cli_delete(struct cli *c)
     if (cli_value(c, "for"))
         return cli_usage(c, "--for applies only to writ delete unused");
     const struct kind *k = kind_find(c, c->argument[0]);
-    const char *guard;
     struct bytes path = {0}, accept = {0};
     struct answer a;
     if (k == NULL)
@@ -589,8 +588,7 @@ int cli_delete(struct cli *c)
     if (!k->document && strcmp(k->one, "group") != 0)
         return cli_usage(c, "this command cannot delete a node; use writ node remove");
     kind_path(&path, k->many, c->argument[1]);
-    for (size_t i = 0; (guard = cli_value_at(c, "accept", i)) != NULL; i++)
-        bytes_printf(&accept, "%s%s", i > 0 ? "," : "", guard);
+    cli_join_values(c, "accept", &accept);
     if (cli_flag(c, "now"))
         bytes_printf(&accept, "%sno-grace", accept.n > 0 ? "," : "");
     query_add(&path, "accept", accept.n > 0 ? bytes_cstr(&accept) : NULL);

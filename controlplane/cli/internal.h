@@ -80,6 +80,8 @@ const char *cli_value(const struct cli *c, const char *name); /* the last one gi
 bool cli_flag(const struct cli *c, const char *name);
 /* The i-th value of an option that may be repeated, or NULL. */
 const char *cli_value_at(const struct cli *c, const char *name, size_t i);
+/* Appends the values of an option that may be repeated, separated by commas. */
+void cli_join_values(const struct cli *c, const char *name, struct bytes *out);
 bool cli_is_number(const char *text); /* of a node or partition */
 int cli_usage(const struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* 0 when the word is in the list; else CLI_USAGE, and the nearest one has been told. */

@@ -73,8 +73,7 @@ int cli_topic_elect(struct cli *c)
     query_add(&path, "unclean", cli_flag(c, "unclean") ? "true" : NULL);
     query_add(&path, "node", cli_value(c, "node"));
     struct bytes guards = {0};
-    for (size_t i = 0; cli_value_at(c, "accept", i) != NULL; i++)
-        bytes_printf(&guards, "%s%s", i > 0 ? "," : "", cli_value_at(c, "accept", i));
+    cli_join_values(c, "accept", &guards);
     query_add(&path, "accept", guards.n > 0 ? bytes_cstr(&guards) : NULL);
     bytes_free(&guards);
     int rc = answer_any(c, "POST", bytes_cstr(&path), NULL, &a);

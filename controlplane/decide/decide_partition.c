@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "catalogue/deferral.h"
 #include "catalogue/min_insync.h"
+#include "catalogue/restore/last_backup.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/decisions.h"
@@ -195,6 +196,14 @@ static bool ends_wait_for_saving(const struct view *v, const struct judged *j)
            (cause == HISTORY_BY_RECOVERY || cause == HISTORY_BY_SNAPSHOT);
 }
 
+/* Would producers write at offsets whose records a backup may have? A refill keeps them out. The
+ * replicas of a conflict have used the offsets already, and a standby copies from its primary. */
+static bool prevents_refill(const struct view *v, const struct view_topic *t, int32_t partition)
+{
+    return view_is_in_a_backup(v) && site_originates(&v->site) &&
+           !view_history(t, partition).refilling && !view_conflict_of(t, partition);
+}
+
 static void elect(struct placing *g, struct judged *j)
 {
     if (!j->asked->unclean && j->old.leader >= 0) {
@@ -215,6 +224,12 @@ static void elect(struct placing *g, struct judged *j)
         return;
     if (!j->asked->unclean || !partition_elect_unclean(&j->now, &g->members)) {
         refuse(j, ERR_UNAVAILABLE, "no-eligible");
+        return;
+    }
+    if (prevents_refill(g->p->v, j->t, j->asked->partition) &&
+        !plan_overrides(g->p, GUARD_PREVENTS_REFILL)) {
+        j->now = j->old;
+        refuse(j, ERR_DENIED, plan_code_name(GUARD_PREVENTS_REFILL));
         return;
     }
     /* A new replica may lead now; where it is the only one nobody will report another ISR. */

@@ -145,6 +145,14 @@ static bool is_accepted(const struct plan *p, enum plan_code guard)
            plan_approves_earlier_change(p);
 }
 
+bool plan_overrides(struct plan *p, enum plan_code guard)
+{
+    if (!is_accepted(p, guard))
+        return false;
+    plan_note_accepted(p, guard);
+    return true;
+}
+
 bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *pointer,
                 const char *fmt, ...)
 {
@@ -153,10 +161,8 @@ bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *poi
     va_start(ap, fmt);
     vsnprintf(facts, sizeof facts, fmt, ap);
     va_end(ap);
-    if (is_accepted(p, guard)) {
-        plan_note_accepted(p, guard);
+    if (plan_overrides(p, guard))
         return true;
-    }
     snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts,
              plan_code_name(guard));
     add_violation(p, index, plan_code_name(guard), pointer, detail);

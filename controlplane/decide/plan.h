@@ -354,6 +354,8 @@ void plan_check_stored(struct plan *p, int index, struct slice text, bool cut);
  * of that code. */
 bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *pointer,
                 const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/* The same without the violation, for a guard that rejects only one item of a request. */
+bool plan_overrides(struct plan *p, enum plan_code guard);
 /* Names the guard in the audit record, once. */
 void plan_note_accepted(struct plan *p, enum plan_code guard);
 /* How many of this kind there will be, deletions not counted. */

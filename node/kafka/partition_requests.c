@@ -65,6 +65,11 @@ static const struct reason {
     {"unfit", 0, "the node of the preferred replica is slow, full or otherwise on probation"},
     {"no-eligible", 0,
      "no replica that has every acknowledged record is in service; bring its node back"},
+    {"prevents-refill", WIRE_E_POLICY_VIOLATION,
+     "a backup may have records that the elected replica lacks, and they cannot be restored once "
+     "producers have reused their offsets; run writ restore LOCATION --beside --topic TOPIC "
+     "--accept loses-records instead. To go on without the backup, run writ topic elect TOPIC "
+     "PARTITION --unclean --accept loses-records --accept prevents-refill"},
 };
 
 static const struct reason *reason_of(const struct result_partition *r)

@@ -161,6 +161,10 @@ void accidents_ask(struct cluster *c, enum request_kind kind, struct request_par
     *one = item;
     one->replica = replica;
     r->partitions = (struct request_partitions){.item = one, .n = 1};
+    if (item.unclean) {
+        r->accept.item = arena_alloc(&r->arena, sizeof *r->accept.item);
+        r->accept.item[r->accept.n++] = SLICE_LIT("prevents-refill");
+    }
     control_ask(c, &c->node[c->leader], r, ASK_UNHEARD);
 }
 

@@ -96,7 +96,6 @@ static int request_cut(const struct cut *u, int32_t *next)
 {
     struct bytes path = {0}, accept = {0};
     struct answer a = {0};
-    const char *guard;
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, u->c->argument[0]);
     bytes_add_str(&path, "/cut?starts=");
@@ -106,8 +105,7 @@ static int request_cut(const struct cut *u, int32_t *next)
          ++*next)
         bytes_printf(&path, "%lld,", (long long)u->before[*next]);
     path.n--;
-    for (size_t i = 0; (guard = cli_value_at(u->c, "accept", i)) != NULL; i++)
-        bytes_printf(&accept, "%s%s", i > 0 ? "," : "", guard);
+    cli_join_values(u->c, "accept", &accept);
     query_add(&path, "accept", accept.n > 0 ? bytes_cstr(&accept) : NULL);
     int rc = answer_get(u->c, "POST", bytes_cstr(&path), NULL, &a);
     answer_free(&a);

@@ -165,6 +165,32 @@ static struct request *report(struct world *w, int64_t end, int32_t last_epoch)
     return sent;
 }
 
+static void test_an_election_after_a_backup_needs_the_guard(void **state)
+{
+    (void)state;
+    struct world w;
+    open_two(&w);
+    struct request *saved = world_request(&w, REQUEST_RESTORE);
+    saved->restore.step = RESTORE_STEP_SAVED;
+    struct result result = world_do(&w, saved);
+    assert_int_equal(result.code, ERR_OK);
+    result_free(&result);
+    cluster_fence(&w, 1);
+    for (int accepts = 0; accepts <= 1; accepts++) {
+        struct request *r = cluster_ask(&w, REQUEST_ELECT, "t", 0, NULL);
+        struct request_partition one = r->partitions.item[0];
+        one.unclean = true;
+        r->partitions.item = &one;
+        if (accepts)
+            cluster_outcome(&w, request_accepting(r, "prevents-refill"), ERR_OK, "");
+        else
+            cluster_outcome(&w, r, ERR_DENIED, "prevents-refill");
+        assert_int_equal(cluster_partition(&w, "t", 0)->leader, accepts ? 2 : -1);
+    }
+    assert_non_null(strstr(w.audit_line, "\"accepted\":[\"prevents-refill\"]"));
+    world_close(&w);
+}
+
 static void test_unclean_elections(void **state)
 {
     (void)state;
@@ -273,6 +299,7 @@ int main(void)
         cmocka_unit_test(test_positions),
         cmocka_unit_test(test_stored_form),
         cmocka_unit_test(test_unclean_elections),
+        cmocka_unit_test(test_an_election_after_a_backup_needs_the_guard),
         cmocka_unit_test(test_recovery),
         cmocka_unit_test(test_recovery_of_a_former_leader),
     };
