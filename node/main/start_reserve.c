@@ -1,6 +1,7 @@
 #include "main/start_reserve.h"
 
 #include "base/log.h"
+#include "commands/recover/install.h"
 #include "disk/volume.h"
 
 #include <fcntl.h>
@@ -28,16 +29,28 @@ void start_reserve_keep(int dir_fd, int64_t free_min_bytes)
     close(fd);
 }
 
-void start_reserve_release(const char *data)
+static bool is_needed(int dir_fd)
 {
     struct volume_space space;
+    return faccessat(dir_fd, RESERVE_FILE, F_OK, 0) == 0 && volume_measure(dir_fd, &space) &&
+           space.free_bytes < RESERVE_BYTES;
+}
+
+void start_reserve_release(const char *data)
+{
+    int lock_fd;
+    struct err err;
     int dir_fd = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd < 0)
         return;
-    if (volume_measure(dir_fd, &space) && space.free_bytes < RESERVE_BYTES &&
-        unlinkat(dir_fd, RESERVE_FILE, 0) == 0) {
-        (void)fsync(dir_fd); /* some file systems free the space only at their next commit */
-        log_event(LOG_WARN, "main", "the disk is full, so the node starts with its reserved space");
+    /* The start cannot take its own lock first, because it writes to the lock file. */
+    if (is_needed(dir_fd) && install_lock(data, &lock_fd, &err) == 0) {
+        if (unlinkat(dir_fd, RESERVE_FILE, 0) == 0) {
+            (void)fsync(dir_fd); /* some file systems free the space only at their next commit */
+            log_event(LOG_WARN, "main",
+                      "the disk is full, so the node starts with its reserved space");
+        }
+        close(lock_fd);
     }
     close(dir_fd);
 }

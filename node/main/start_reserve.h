@@ -7,7 +7,7 @@
 
 /* Creates the file if it is missing and the disk is far from full. A failure is ignored. */
 void start_reserve_keep(int dir_fd, int64_t free_min_bytes);
-/* Deletes the file if a start may need its space. */
+/* Deletes the file if a start may need its space, unless another process uses the directory. */
 void start_reserve_release(const char *data);
 
 #endif

@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -103,6 +104,17 @@ def test_a_node_starts_on_a_disk_that_another_program_has_filled() -> None:
             shell(f"cat /dev/zero >{d}/other 2>/dev/null; true")
         with Served(**settings):
             assert shell(f"kcat -C -e -q -b {kafka} -t t").split() == ["1", "2"]
+
+
+def test_a_second_process_leaves_the_reserved_space() -> None:
+    enter_namespace()
+    with scratch() as d, mounted("-t tmpfs -o size=100m none", d), Served(data=d / "data", free_space_min="8MiB"):
+        reserve = d / "data" / "start-reserve"
+        node.wait(lambda: reserve.exists() and reserve.stat().st_size == 16 * MIB)
+        shell(f"head -c {shutil.disk_usage(d).free - 4 * MIB} /dev/zero >{d}/other")
+        status, why = start(d / "data")
+        assert status != 0 and "in use by another process" in why, (status, why)
+        assert reserve.exists()
 
 
 def test_a_socket_that_cannot_be_replaced_names_the_cause() -> None:
