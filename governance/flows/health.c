@@ -72,7 +72,7 @@ static struct health health_of_progress(const struct health_group *g)
         return (struct health){HEALTH_IDLE, "unused",
                                "It has been unused for offsets-retention, and raises no alarms. "
                                "It keeps its offsets, and can continue where it stopped."};
-    if (g->uncommitted > 0)
+    if (g->uncommitted > 0 && g->members > 0)
         return (struct health){HEALTH_WARNING, "never committed",
                                "A member has a partition with records, and has never committed an "
                                "offset there. It may be stuck, or may have started at the end."};
@@ -83,6 +83,10 @@ static struct health health_of_progress(const struct health_group *g)
     if (g->unknown > 0)
         return (struct health){HEALTH_UNKNOWN, "lag unknown",
                                "Some of its partitions have no leader that responds."};
+    if (g->uncommitted > 0)
+        return (struct health){HEALTH_UNKNOWN, "lag unknown",
+                               "It has no members, and no committed offset in a partition that has "
+                               "records. They may be unread, or it may have started at the end."};
     if (g->members == 0)
         return health_without_members(g);
     if (strcmp(g->state, "Stable") != 0)

@@ -145,6 +145,43 @@ bool broker_each_uncommitted(struct broker *b, size_t rows_max,
     return w.rows <= rows_max;
 }
 
+struct unassigned_walk {
+    struct broker *broker;
+    const struct group_shard *shard;
+    struct map topics; /* that have been visited */
+    void (*visit)(void *arg, const struct group_offset_fact *o);
+    void *arg;
+};
+
+static void visit_topic_of(void *arg, const struct group_offset_fact *committed)
+{
+    struct unassigned_walk *w = arg;
+    const struct topic_row *t = topic_by_name(w->broker, committed->topic);
+    if (!t || map_put(&w->topics, committed->topic, w))
+        return;
+    for (int32_t i = 0; i < t->view->partitions_n; i++) {
+        struct group_offset_fact found;
+        if (!group_offset_find(w->shard, committed->group, committed->topic, i, &found))
+            w->visit(w->arg, &(struct group_offset_fact){.group = committed->group,
+                                                         .topic = committed->topic,
+                                                         .partition = i,
+                                                         .offset = -1,
+                                                         .leader_epoch = -1});
+    }
+}
+
+void broker_group_unassigned(struct broker *b, const struct group_fact *g,
+                             void (*visit)(void *arg, const struct group_offset_fact *o), void *arg)
+{
+    struct unassigned_walk w = {.broker = b, .visit = visit, .arg = arg};
+    if (g->members_n > 0 || !slice_eq_str(g->protocol_type, "consumer") ||
+        broker_group(b, g->id, &w.shard) != 0)
+        return;
+    map_init(&w.topics, 0);
+    group_each_offset(w.shard, g->id, visit_topic_of, &w);
+    map_free(&w.topics);
+}
+
 bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partition,
                       uint8_t topic_id[16], int32_t *leader)
 {

@@ -8,6 +8,8 @@
 #include <stdint.h>
 
 struct broker;
+struct group_fact;
+struct group_offset_fact;
 
 bool broker_group_has_webhook(const struct broker *b, struct slice group_id, struct slice topic);
 /* By the topic's contract. Not positive: records do not expire, or there is no contract. */
@@ -18,6 +20,13 @@ int64_t broker_retention_ms(const struct broker *b, struct slice topic);
 bool broker_each_uncommitted(struct broker *b, size_t rows_max,
                              void (*visit)(void *arg, struct slice group, struct slice topic,
                                            int32_t partition),
+                             void *arg);
+
+/* For a consumer group whose members have all left, visits the partitions of its topics that have
+ * no committed offset. A group that never had members gets no visits: its clients assign partitions
+ * themselves, and may want only those for which they commit. */
+void broker_group_unassigned(struct broker *b, const struct group_fact *g,
+                             void (*visit)(void *arg, const struct group_offset_fact *o),
                              void *arg);
 
 #endif

@@ -198,6 +198,12 @@ static void put_offset(struct json_writer *w, const struct lag *l, size_t i, int
     json_end_object(w);
 }
 
+/* A partition with neither a commit nor a member counts only in the sums. */
+static bool is_listed(const struct group_tell *t, const struct lag_row *r)
+{
+    return r->offset >= 0 || r->is_queue || t->fact.members_n > 0;
+}
+
 static void put_offsets(struct json_writer *w, const struct group_tell *t, const struct lag *l,
                         int64_t now_ms)
 {
@@ -208,7 +214,8 @@ static void put_offsets(struct json_writer *w, const struct group_tell *t, const
     json_name(w, "offsets");
     json_begin_array(w);
     for (size_t i = 0; i < l->rows_n; i++)
-        put_offset(w, l, order[i].row, now_ms, &t->reader[order[i].row]);
+        if (is_listed(t, &l->row[order[i].row]))
+            put_offset(w, l, order[i].row, now_ms, &t->reader[order[i].row]);
     json_end_array(w);
     mem_free(order);
 }

@@ -104,8 +104,9 @@ int64_t lag_consumed(const struct lag_row *r);
 /* Records that are not read, and for how long the first of them waits; -1: not known. */
 int64_t lag_records(const struct lag_row *r);
 int64_t lag_ms(const struct lag_row *r, int64_t now_ms);
-/* Records of a partition that a member was assigned and never committed. Its lag is not known then:
- * a group that begins at the end has read all, one that begins at the start may be stuck there. */
+/* Records of a partition for which the group has never committed an offset. Its lag is not known
+ * then: a group that begins at the end has read all, one that begins at the start may be stuck
+ * there. */
 int64_t lag_uncommitted(const struct lag_row *r);
 
 /* ---- between nodes; big-endian, a byte for the form in front ---- */

@@ -20,10 +20,11 @@ struct lag_flows {
     int64_t measured_ms;
 };
 
-static void add_row(struct measurement *m, const struct lag_row *r, int64_t now_ms)
+static void add_row(struct measurement *m, const struct lag_row *r, bool has_members,
+                    int64_t now_ms)
 {
     int64_t records = lag_records(r), ms = lag_ms(r, now_ms);
-    int64_t seen_ms = r->offset < 0 ? now_ms : r->committed_ms; /* a member is assigned to it */
+    int64_t seen_ms = r->offset < 0 && has_members ? now_ms : r->committed_ms;
     if (r->is_queue) /* it has no commits, but has read all that was written before this */
         seen_ms = ms > 0 ? now_ms - ms : now_ms;
     m->committed_ms = seen_ms > m->committed_ms ? seen_ms : m->committed_ms;
@@ -61,7 +62,7 @@ struct lag_flows *lag_flows_new(const struct lag *l, int64_t now_ms)
                     .lag.measured_ms = now_ms};
                 place[r->topic] = f->n;
             }
-            add_row(&f->all[place[r->topic] - 1], r, now_ms);
+            add_row(&f->all[place[r->topic] - 1], r, g->members > 0, now_ms);
         }
     }
     mem_free(place);

@@ -35,6 +35,7 @@ struct round {
     struct lag *lag;
     struct broker_walk walk;
     bool omits_dormant, skips_group; /* in this walk; the group at which it stands */
+    bool has_unassigned;             /* this walk has added rows by broker_group_unassigned */
     size_t waiting;
     int64_t began_ms;
     /* About one group: */
@@ -309,6 +310,13 @@ static void walk_offset(void *arg, const struct group_offset_fact *o)
         add_row(arg, o);
 }
 
+static void walk_unassigned(void *arg, const struct group_offset_fact *o)
+{
+    const struct walk *w = arg;
+    w->round->has_unassigned = true;
+    add_row(arg, o);
+}
+
 static void walk_queue(void *arg, const struct group_offset_fact *o)
 {
     struct lag_row *row = add_row(arg, o);
@@ -335,6 +343,8 @@ static void walk_group(void *arg, const struct group_fact *g)
         lag_set_dormant(w->round->lag);
     if (group_fact_is_share(g))
         broker_group_queues(w->broker, g->id, walk_queue, w);
+    else if (!w->round->omits_dormant && w->round->lag->rows_left_out == 0)
+        broker_group_unassigned(w->broker, g, walk_unassigned, w);
 }
 
 static struct lag *seeded_lag(void)
@@ -344,18 +354,20 @@ static struct lag *seeded_lag(void)
     return l;
 }
 
-/* If not everything has fitted, the walk is repeated without the dormant groups, and then with the
- * room divided among the holders. */
+/* If not everything has fitted, the walk is repeated without the dormant groups and the unassigned
+ * partitions, and then with the room divided among the holders. */
 static bool walk_again(struct round *r)
 {
     struct lag *first = r->lag;
     bool may_divide = !first->is_divided && first->holders_n >= 2;
-    if (first->groups_left_out + first->rows_left_out == 0 || (!may_divide && !first->dormant_n))
+    bool may_omit = first->dormant_n > 0 || r->has_unassigned;
+    if (first->groups_left_out + first->rows_left_out == 0 || (!may_divide && !may_omit))
         return false;
     r->lag = seeded_lag();
     r->walk = (struct broker_walk){0};
     r->omits_dormant = true;
-    if (first->dormant_n == 0)
+    r->has_unassigned = false;
+    if (!may_omit)
         lag_divide(r->lag, first);
     lag_free(first);
     return true;

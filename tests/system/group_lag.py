@@ -6,6 +6,7 @@ import subprocess
 import sys
 import time
 
+from support.raw_client import Client
 from support.three_nodes import Cluster
 from groups import Member, produce, wanted
 from suites import suite
@@ -87,6 +88,22 @@ def test_never_committed():
                 for o in group["offsets"]] == [(0, None, 7, None, "rdkafka"), (1, None, 0, 0, "rdkafka")], group
         assert re.search(r"^g +Stable +consumer +1 +0 +- +- +1 ", writ(c, "get", "groups"), re.M)
         member.end()
+
+
+def test_stopped_without_a_commit():
+    """The partition was empty while the group ran. A client that assigns itself one partition does not read the other."""
+    with Node("--governance", "off", "--set", "default-partitions=3", *QUICK) as c, Client(c) as client:
+        produce(c, "t", 0, 7, 1)
+        read_all(c, "g", "t", wanted(0, 7, 1))
+        client.commit("own", "t", 0, 7)
+        c.produce("t", ["a", "b"], "-p", "1")
+        group = c.http("GET", "/v1/groups/g")[1]
+        assert (group["state"], group["lag"], group["uncommitted"], group["uncommitted_records"]) == ("Empty", None, 1, 2), group
+        assert group["health"]["label"] == "lag unknown", group
+        assert [(o["partition"], o["committed"], o["lag"]) for o in group["offsets"]] == [(0, 7, 0)], group
+        wait(lambda: series(metrics(c), "writ_group_uncommitted_records", "g") == {("t", "1"): 2.0, ("t", "2"): 0.0})
+        own = c.http("GET", "/v1/groups/own")[1]
+        assert (own["lag"], own["uncommitted"]) == (0, 0), own
 
 
 def test_three_nodes():
