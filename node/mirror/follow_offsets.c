@@ -152,10 +152,16 @@ static void end_offsets(struct follow_offsets *f)
     job_end_round(&f->job, f->needs_stable ? MIRROR_MOVE_MS : MIRROR_OFFSETS_MS);
 }
 
-static void on_committed(void *arg)
+static void note_skipping(void *arg)
 {
     struct follow_offsets *f = arg;
     skipping_groups_note(&f->skipping);
+    end_offsets(f);
+}
+
+static void on_committed(void *arg)
+{
+    struct follow_offsets *f = arg;
     for (const struct followed_group *g = f->groups; g; g = g->next) {
         const struct wire_offset_commit_response *r = response_of(f, g->commit);
         for (int32_t i = 0; r && i < r->topics_n; i++) {
@@ -168,7 +174,10 @@ static void on_committed(void *arg)
             }
         }
     }
-    end_offsets(f);
+    if (skipping_groups_fetch(&f->skipping))
+        task_then(&f->job.task, note_skipping);
+    else
+        note_skipping(f);
 }
 
 static void add_offsets(struct follow_offsets *f, const struct wire_offset_fetch_response_topic *in,

@@ -10,7 +10,7 @@
 struct skipping_groups {
     struct job *job;
     struct bounds source_starts; /* the caller requests them after the last offset */
-    struct map by_topic;         /* arrays of struct bound *, which are NULL unless needed */
+    struct map by_topic;         /* arrays of struct early_offset *, which are NULL unless needed */
     struct early_offset *offsets;
 };
 
@@ -19,7 +19,9 @@ void skipping_groups_add_offset(struct skipping_groups *s, struct slice group,
                                 const struct view_topic *t,
                                 const struct wire_metadata_response_topic *source,
                                 int32_t partition, int64_t offset);
-/* When the source has responded. */
+/* When the source has reported the starts. Returns whether it has requested records, whose
+ * responses must be awaited. */
+bool skipping_groups_fetch(struct skipping_groups *s);
 void skipping_groups_note(struct skipping_groups *s);
 void skipping_groups_free(struct skipping_groups *s);
 

@@ -114,11 +114,12 @@ static void check_reader(struct inspection *x, struct slice group, const struct 
         skipped += min_i64(max_i64(n, 0), INT64_MAX - skipped);
     }
     if (skipped > 0)
-        FINDINGS_WARN(&x->findings, "link.start-skips",
-                      "the group %.*s has yet to read %lld offset%s of %.*s from before start; let "
-                      "it catch up at the source before you move it, or choose an earlier start",
-                      SLICE_FMT(group), (long long)skipped, skipped == 1 ? "" : "s",
-                      SLICE_FMT(found->name));
+        FINDINGS_WARN(
+            &x->findings, "link.start-skips",
+            "the group %.*s has yet to read %lld offset%s of %.*s from before the "
+            "Link's field \"start\"; let it catch up at the source before you move it, or "
+            "choose an earlier start",
+            SLICE_FMT(group), (long long)skipped, skipped == 1 ? "" : "s", SLICE_FMT(found->name));
 }
 
 static void read_start(void *owner)

@@ -8,7 +8,7 @@ from pathlib import Path
 from kafka import KafkaConsumer
 from suites import suite
 from support.link_node import LinkCluster, LinkNode
-from support.raw_client import Client
+from support.raw_client import Client, Transactions
 
 import node
 
@@ -92,6 +92,27 @@ def test_a_gap_stops_only_topics_that_are_read_here(source, n):
     node.wait(lambda: 'writ_link_gap_offsets{link="old",topic="gap.emptied"} 6' in n.http("GET", "/metrics")[1])
     logged = [json.loads(line) for line in n.log().splitlines() if "before the link copied them" in line]
     assert sorted(line["topic"] for line in logged) == sorted(continues), logged
+
+
+def test_only_records_before_start_hold_a_promotion() -> None:
+    now_ms = int(time.time() * 1000)
+    with shared() as (source, n), Client(source) as there:
+        source.new_topic("t", 1)
+        transactions = Transactions(there, "x")
+        for commit in True, False:  # the offsets 0 and 2, each followed by its marker
+            transactions.produce("t", b"old", time_ms=now_ms - DAY_MS)
+            transactions.end(commit)
+        node.wait(lambda: source.kcat("-Q", "-t", "t:0:-1").stdout.split()[-1] == "4")
+        start_s = int(time.time()) + 1
+        there.produce("t", 0, numbered(4, 5), start_s * 1000)
+        there.commit("g", "t", 0, 0)
+        node.wait(lambda: time.time() > start_s)
+        n.link(source, ["t"], start=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(start_s)))
+        node.wait(lambda: n.position("g", "t") == 0)
+        node.wait(lambda: "g would skip the offsets 0 to 3" in str(n.topic_status("t")["waiting"]), seen=n.link_status)
+        there.commit("g", "t", 0, 1)
+        node.wait(lambda: not n.topic_status("t")["waiting"], seen=n.link_status)
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "t")
 
 
 @suite("soak")
