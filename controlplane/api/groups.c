@@ -353,17 +353,6 @@ static void refuse_workers(struct api_ctx *x, const struct api_pending *p, int64
     json_end_object(&w);
 }
 
-/* What refuse_workers has said at the coordinator, or 0. */
-static int64_t reported_wait_ms(const struct api_part *part)
-{
-    struct json_doc doc = {0};
-    int64_t wait_ms = 0;
-    if (part->status == 409 && json_parse(&doc, bytes_slice(&part->body), NULL, NULL) == 0)
-        (void)json_int64(&doc, json_find(&doc, 0, "wait_ms"), &wait_ms);
-    json_free(&doc);
-    return wait_ms;
-}
-
 static void on_own_deleted(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
     if (r->body.n == 2 * sizeof(uint64_t))
@@ -398,7 +387,7 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
     bool busy = false, done = false, is_unconfirmed = false;
     int64_t wait_ms = 0;
     for (size_t i = 0; i < n; i++) {
-        wait_ms = max_i64(wait_ms, reported_wait_ms(&part[i]));
+        wait_ms = max_i64(wait_ms, http_workers_wait_ms(bytes_slice(&part[i].body)));
         done |= part[i].status == 204;
         busy |= part[i].status == 409;
         is_unconfirmed |= part[i].status == 503;

@@ -12,6 +12,7 @@
 #include "cli/webhook.h"
 #include "cli/workers_wait.h"
 #include "policy/attachments.h"
+#include "policy/delivery/http_workers.h"
 
 #include <strings.h>
 
@@ -552,22 +553,12 @@ int cli_describe(struct cli *c)
     return rc == 0 ? cli_describe_flows(c, name) : rc;
 }
 
-/* Only the refusal to delete a group has this member. */
-static int64_t refusal_wait_ms(const struct answer *a)
-{
-    struct json_doc doc = {0};
-    int64_t wait_ms = 0;
-    if (json_parse(&doc, bytes_slice(&a->body), NULL, NULL) == 0)
-        (void)json_int64(&doc, json_find(&doc, 0, "wait_ms"), &wait_ms);
-    json_free(&doc);
-    return wait_ms;
-}
-
 static int request_deletion(const struct cli *c, const char *path, struct answer *a)
 {
     struct workers_wait wait = {0};
     int rc = answer_any(c, "DELETE", path, NULL, a);
-    while (rc == 0 && a->status == 409 && workers_wait_pause(&wait, refusal_wait_ms(a))) {
+    while (rc == 0 && a->status == 409 &&
+           workers_wait_pause(&wait, http_workers_wait_ms(bytes_slice(&a->body)))) {
         answer_free(a);
         rc = answer_any(c, "DELETE", path, NULL, a);
     }

@@ -29,6 +29,18 @@ static size_t lines_of(struct slice text)
     return n;
 }
 
+size_t token_topics_split(struct slice text, struct slice *out)
+{
+    size_t topics_n = 0;
+    while (text.n > 0) {
+        const uint8_t *end = slice_find(text, '\n');
+        size_t n = end ? (size_t)(end - text.p) : text.n;
+        out[topics_n++] = slice_of(text.p, n);
+        text = slice_from(text, n + (end != NULL));
+    }
+    return topics_n;
+}
+
 static struct slice keep(uint8_t **at, struct slice text)
 {
     struct slice kept = slice_of(*at, text.n);
@@ -58,12 +70,7 @@ static void add_row(struct part_tokens *p, const struct row *r)
     t->principal = keep(&at, c[ACCESS_TOKEN_PRINCIPAL].b);
     t->created_by = keep(&at, c[ACCESS_TOKEN_BY].b);
     (void)access_role_parse(c[ACCESS_TOKEN_ROLE].b, &t->bounds.role);
-    for (struct slice text = keep(&at, c[ACCESS_TOKEN_TOPICS].b); text.n;) {
-        const uint8_t *end = memchr(text.p, '\n', text.n);
-        size_t n = end ? (size_t)(end - text.p) : text.n;
-        texts->topic[t->bounds.topics_n++] = slice_of(text.p, n);
-        text = slice_of(text.p + n + (end != NULL), text.n - n - (end != NULL));
-    }
+    t->bounds.topics_n = token_topics_split(keep(&at, c[ACCESS_TOKEN_TOPICS].b), texts->topic);
     ASSERT(c[ACCESS_TOKEN_SHA256].b.n == sizeof t->sha256);
     memcpy(t->sha256, c[ACCESS_TOKEN_SHA256].b.p, sizeof t->sha256);
 }

@@ -19,6 +19,10 @@ struct view_token {
     uint64_t rev;
 };
 
+/* Splits the stored form of a token's topics, one on each line, and returns their number. `out`
+ * must have room for all of them, and borrows from the text. */
+size_t token_topics_split(struct slice text, struct slice *out);
+
 const struct view_token *view_token_by_name(const struct view *v, struct slice name);
 /* Finds the token whose secret has this digest. Expired and revoked tokens are found too: they
  * are kept until their name or their slot is needed. */

@@ -244,12 +244,7 @@ void decide_token_add(struct plan *p)
     struct view_token made = {.principal = row.cell[ACCESS_TOKEN_PRINCIPAL].b,
                               .bounds = {.role = role, .topics = topics, .team = team},
                               .expires_ms = row.cell[ACCESS_TOKEN_EXPIRES].i};
-    for (struct slice rest = row.cell[ACCESS_TOKEN_TOPICS].b; rest.n > 0;) {
-        const uint8_t *end = slice_find(rest, '\n');
-        const size_t n = end ? (size_t)(end - rest.p) : rest.n;
-        topics[made.bounds.topics_n++] = slice_of(rest.p, n);
-        rest = slice_from(rest, n + (end != NULL));
-    }
+    made.bounds.topics_n = token_topics_split(row.cell[ACCESS_TOKEN_TOPICS].b, topics);
     add_token_detail(p, &made);
 }
 
