@@ -1,7 +1,8 @@
 """FILE CLASS: prints what only the pydantic model itself shows about the values that it writes.
 
 The output has the model's JSON Schema with the limits that pydantic's own leaves out, the schemas that pydantic itself
-writes, and the places for the TODOs. schema/pydantic.c completes it, and reads the keywords that begin with `x-`."""
+writes, and the places for the TODOs. schema/pydantic.c completes it, and reads the keywords that begin with `x-`.
+The standard input has the contract that the schema is to update, or is empty."""
 from __future__ import annotations
 
 import contextlib
@@ -13,7 +14,7 @@ import pathlib
 import re
 import sys
 import warnings
-from typing import Any
+from typing import Any, get_origin
 
 try:
     from pydantic import TypeAdapter, WithJsonSchema
@@ -38,6 +39,8 @@ CONSTRAINTS = frozenset((
     "type", "enum", "const", "format", "pattern", "minLength", "maxLength", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum",
     "multipleOf", "items", "minItems", "maxItems", "properties", "required", "additionalProperties", "allOf", "anyOf", "oneOf", "not", "if"))
 FACTORIES = frozenset(("builtins", "collections", "datetime", "decimal", "time", "uuid"))  # modules whose functions are safe to call
+EMPTY_FACTORIES: tuple[tuple[type, Any], ...] = ((list, []), (tuple, []), (set, []), (frozenset, []), (dict, {}))
+EMPTY = "x-empty-default"  # holds the value of such a default_factory until keep_empty_defaults removes it
 
 
 def at_least(text: str, *, is_strict: bool) -> str:
@@ -137,6 +140,9 @@ class Complete(GenerateJsonSchema):  # type: ignore[misc,unused-ignore]
             self.note("inexact", "a default that is not finite")
             del found["default"]
         factory = schema.get("default_factory")
+        for kind, value in EMPTY_FACTORIES:
+            if kind is (get_origin(factory) or factory):
+                found = found | {EMPTY: value}
         if factory and not is_validated and not schema.get("default_factory_takes_data") and module_of(factory) in FACTORIES:
             try:
                 validator = SchemaValidator(schema["schema"])
@@ -286,10 +292,41 @@ def load(path: pathlib.Path, name: str) -> Any:
     return found
 
 
-def describe(model: Any) -> Schema:
+def keep_empty_defaults(new: Any, old: Any) -> None:
+    """`= []` and `default_factory=list` mean the same, but only the first has a default in JSON Schema. A field that has either
+    stays as it is in the `old` schema, so that the readers of the contract see no change."""
+    if isinstance(new, list):
+        for index, item in enumerate(new):
+            keep_empty_defaults(item, old[index] if isinstance(old, list) and index < len(old) else None)
+    if not isinstance(new, dict):
+        return
+    old = old if isinstance(old, dict) else {}
+    if EMPTY in new and new.pop(EMPTY) == old.get("default"):
+        new["default"] = old["default"]
+    if new.get("type") == old.get("type") == "object":
+        for name, field in new.get("properties", {}).items():
+            was = old.get("properties", {}).get(name)
+            was_optional = isinstance(was, dict) and name not in old.get("required", ())
+            if was_optional and "default" not in was and isinstance(field, dict) and field.get("default") in ([], {}):
+                del field["default"]
+    for word, value in new.items():
+        keep_empty_defaults(value, old.get(word))
+
+
+def schema_of(contract: bytes) -> Any:
+    """Returns the JSON Schema of the contract's values, or None."""
+    try:
+        schema = json.loads(contract)["value"]["schema"]
+        return json.loads(schema) if isinstance(schema, str) else schema
+    except (ValueError, LookupError, TypeError):
+        return None
+
+
+def describe(model: Any, old: Any) -> Schema:
     adapter: TypeAdapter[Any] = TypeAdapter(model)
     generator, sources = Complete(), []
     schema = generator.generate(adapter.core_schema, mode="serialization")
+    keep_empty_defaults(schema, old)
     for mode in ("validation", "serialization"):
         with contextlib.suppress(Exception), warnings.catch_warnings():  # a custom type may have only one of them
             warnings.simplefilter("ignore")
@@ -303,4 +340,5 @@ if __name__ == "__main__":
     file = pathlib.Path(sys.argv[1]).resolve()
     if not file.is_file():
         sys.exit(f"{sys.argv[1]}: no such file")
-    print(json.dumps(describe(load(file, sys.argv[2])), allow_nan=False))
+    earlier = schema_of(sys.stdin.buffer.read())
+    print(json.dumps(describe(load(file, sys.argv[2]), earlier), allow_nan=False))

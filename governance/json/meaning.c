@@ -72,6 +72,22 @@ static const char *shown_member(struct compare *v, struct member_path path)
     return arena_printf(&v->arena, "%s/%s", shown_text(v, path.holder, NAME_SHOWN_BYTES), name);
 }
 
+/* pydantic's schema does not show what a default_factory returns. */
+static const char *default_remedy(struct compare *v, struct slice older, struct slice newer)
+{
+    bool is_removed = slice_eq_str(newer, "null");
+    struct slice stated = is_removed ? older : newer;
+    if ((!is_removed && !slice_eq_str(older, "null")) ||
+        (!slice_eq_str(stated, "[]") && !slice_eq_str(stated, "{}")))
+        return SCHEMA_REMEDY_DEFAULT;
+    if (!is_removed)
+        return "leave out the default (in pydantic, use a default_factory), or add a new field";
+    return arena_printf(&v->arena,
+                        "keep the default (in pydantic, give a default_factory's Field "
+                        "json_schema_extra={\"default\": %.*s}), or add a new field",
+                        SLICE_FMT(stated));
+}
+
 static void describe_misreading(struct compare *v, const struct misreading *m,
                                 struct schema_conflict *c)
 {
@@ -81,7 +97,8 @@ static void describe_misreading(struct compare *v, const struct misreading *m,
     (void)snprintf(c->rule, sizeof c->rule, "%s",
                    m->is_renamed ? SCHEMA_RULE_RENAMED : SCHEMA_RULE_DEFAULT);
     (void)snprintf(c->remedy, sizeof c->remedy, "%s",
-                   m->is_renamed ? SCHEMA_REMEDY_RENAMED : SCHEMA_REMEDY_DEFAULT);
+                   m->is_renamed ? SCHEMA_REMEDY_RENAMED
+                                 : default_remedy(v, m->absent[older], m->absent[newer]));
     if (m->is_renamed)
         (void)snprintf(c->message, sizeof c->message, "%s seems to be renamed to %s", name,
                        shown_member(v, m->member[newer]));

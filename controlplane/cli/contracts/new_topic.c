@@ -81,10 +81,13 @@ static int read_source(const struct cli *c, char separator, struct draft_source 
     return rc;
 }
 
-static int read_model(const struct cli *c, struct draft_source *out)
+static int read_model(struct cli *c, struct draft_source *out)
 {
-    struct bytes text = {0}, why = {0};
-    int rc = cli_read_model(cli_value(c, "from"), &text);
+    struct bytes contract = {0}, text = {0}, why = {0};
+    int rc = cli_value(c, "file") ? new_topic_find_contract(c, &contract) : 0;
+    if (rc == 0)
+        rc = cli_read_model(cli_value(c, "from"), bytes_slice(&contract), &text);
+    bytes_free(&contract);
     out->is_model = true;
     if (rc == 0 && !draft_source_read(out, SOURCE_JSON_SCHEMA, bytes_slice(&text), 0,
                                       cli_value(c, "type"), &why)) {

@@ -2,6 +2,7 @@
 
 #include "cli/internal.h"
 #include "draft/pydantic.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <sys/wait.h>
@@ -18,7 +19,7 @@ bool cli_names_model(const char *from)
 }
 
 /* Returns Python's exit status, or -1. */
-static int run_model_program(const char *from, FILE *output)
+static int run_model_program(const char *from, FILE *input, FILE *output)
 {
     struct arena a;
     int status = 0;
@@ -33,7 +34,7 @@ static int run_model_program(const char *from, FILE *output)
     (void)fflush(NULL);
     pid_t pid = fork();
     if (pid == 0) {
-        if (dup2(fileno(output), STDOUT_FILENO) >= 0)
+        if (dup2(fileno(input), STDIN_FILENO) >= 0 && dup2(fileno(output), STDOUT_FILENO) >= 0)
             (void)execvp(words[0], (char *const *)words);
         _exit(PYTHON_NOT_FOUND);
     }
@@ -44,13 +45,31 @@ static int run_model_program(const char *from, FILE *output)
     return pid > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-int cli_read_model(const char *from, struct bytes *schema)
+/* Returns a temporary file from which the text can be read, or NULL after a message. */
+static FILE *temporary_with(struct slice text)
+{
+    FILE *file = tmpfile();
+    if (file && file_write_all(fileno(file), text) && lseek(fileno(file), 0, SEEK_SET) == 0)
+        return file;
+    (void)cli_fail(CLI_REFUSED, "cannot write a temporary file: %s", strerror(errno));
+    if (file)
+        (void)fclose(file);
+    return NULL;
+}
+
+int cli_read_model(const char *from, struct slice contract, struct bytes *schema)
 {
     uint8_t part[MODEL_READ_BYTES];
-    FILE *output = tmpfile();
-    if (!output)
-        return cli_fail(CLI_REFUSED, "cannot write a temporary file: %s", strerror(errno));
-    int status = run_model_program(from, output);
+    FILE *input = temporary_with(contract);
+    if (!input)
+        return CLI_REFUSED;
+    FILE *output = temporary_with(SLICE_LIT(""));
+    if (!output) {
+        (void)fclose(input);
+        return CLI_REFUSED;
+    }
+    int status = run_model_program(from, input, output);
+    (void)fclose(input);
     bool has_more = status == 0 && fseek(output, 0, SEEK_SET) == 0;
     while (has_more && schema->n <= CLI_FILE_MAX_BYTES) {
         size_t n = fread(part, 1, sizeof part, output);

@@ -46,6 +46,16 @@ static int check_update_options(struct cli *c)
     return 0;
 }
 
+int new_topic_find_contract(struct cli *c, struct bytes *json)
+{
+    struct bytes file = {0};
+    int rc = check_update_options(c);
+    if (rc == 0)
+        rc = find_contract(cli_value(c, "file"), c->argument[0], json, &file);
+    bytes_free(&file);
+    return rc;
+}
+
 int new_topic_update(struct cli *c, struct draft *d)
 {
     struct schema_update u = {

@@ -190,3 +190,33 @@ def test_other_schemas_are_kept():
     assert "admits any string at /properties/level," in draft("validation", "Reading").stderr
     schema = {"type": "object", "properties": {"wait": {"type": "string", "format": "duration"}, "a": {"anyOf": [{"type": "number"}, {"type": "string"}]}}}
     assert "pattern:" not in run("new", "topic", "t", "--from", "-", "--offline", input=json.dumps(schema))
+
+
+BASKET = """
+from pydantic import BaseModel, Field
+class Line(BaseModel):
+    notes: dict[str, str] = {1}
+class Basket(BaseModel):
+    lines: list[Line] = {0}
+"""
+LITERALS, FACTORIES = ("[]", "{}"), ("Field(default_factory=list[Line])", "Field(default_factory=dict)")
+STATED = ('Field(default_factory=lambda: [], json_schema_extra={"default": []})', "{}")
+
+
+@pytest.mark.parametrize(("old", "new", "told"), [
+    (LITERALS, FACTORIES, ""), (FACTORIES, LITERALS, ""), (LITERALS, STATED, ""),
+    (LITERALS, ("Field(default_factory=lambda: [Line()])", "{}"), 'json_schema_extra={"default": []}'),
+    (FACTORIES, ("[]", '{"a": "b"}'), "the default of notes changes")])
+def test_an_empty_default_may_change_its_form(old, new, told, tmp_path):
+    def redraft(defaults, *flags):
+        (tmp_path / "basket.py").write_text(BASKET.format(*defaults))
+        return run("new", "topic", "t", "--offline", "--from", "basket.py:Basket", *flags, cwd=tmp_path)
+
+    contract = redraft(old, "--team", "t") + "\n---\n{kind: Team, name: t}\n"
+    for name in "old.yaml", "new.yaml":
+        (tmp_path / name).write_text(contract)
+    redraft(new, "-f", "new.yaml")
+    done = subprocess.run(["writ", "check", "-f", "new.yaml", "--against", "old.yaml"], cwd=tmp_path, capture_output=True, text=True,
+                          timeout=120, check=False)
+    assert bool(done.returncode) == bool(told) and told in done.stdout + done.stderr, done
+    assert "x-empty" not in (tmp_path / "new.yaml").read_text()
