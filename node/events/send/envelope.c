@@ -1,7 +1,9 @@
 /* The envelope form, which gives the key, headers, partition and time of each record. It accepts
  * records as the read route returns them. */
 #include "base/json_value.h"
+#include "catalogue/access/view_permits.h"
 #include "events/send/members.h"
+#include "policy/limits.h"
 
 static const char *const members[] = {
     "key", "key_base64", "value", "value_base64", "tombstone", "headers", "partition", "time",
@@ -117,12 +119,29 @@ static bool lacks_timestamp(const struct json_doc *doc, uint32_t object)
            json_string_is(doc, node, SLICE_LIT("1969-12-31T23:59:59.999Z"));
 }
 
+/* A topic that the sender may not describe counts as unknown. */
+static bool has_other_layout(const struct send_input *in, struct slice name)
+{
+    const struct access_need describing = {ACCESS_DESCRIBE, ACCESS_TOPIC};
+    if (!view_permits_client(in->view, in->caller, describing, name))
+        return false;
+    const struct view_topic *source = view_topic_by_name(in->view, name);
+    return source != NULL && source->partitions_n != in->topic->partitions_n;
+}
+
 /* The partition of a record that was read holds for its key only among as many partitions. */
-static bool is_from_other_layout(const struct send_parser *p, uint32_t object)
+static bool is_from_other_layout(struct send_parser *p, uint32_t object)
 {
     struct slice name = json_string_or_null(&p->doc, json_get(&p->doc, object, "topic"), p->arena);
-    const struct view_topic *source = name.n > 0 ? view_topic_by_name(p->in->view, name) : NULL;
-    return source != NULL && source->partitions_n != p->in->topic->partitions_n;
+    if (name.n == 0 || name.n > POLICY_TOPIC_NAME_MAX)
+        return false;
+    bool *is_other = map_get(&p->sources, name);
+    if (is_other == NULL) {
+        is_other = arena_alloc(p->arena, sizeof *is_other);
+        *is_other = has_other_layout(p->in, name);
+        map_put(&p->sources, name, is_other);
+    }
+    return *is_other;
 }
 
 void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t object)
@@ -146,8 +165,9 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
     else if (!r->value.bytes.p && (tombstone == JSON_FALSE || (was_read && tombstone != JSON_TRUE)))
         r->value = (struct send_data){.bytes = SLICE_LIT("null"), .form = form};
     take_headers(p, r, json_get(doc, object, "headers"));
-    bool key_moves = r->key.bytes.p != NULL && is_from_other_layout(p, object);
-    if (!p->partitions_by_key && !key_moves)
+    bool is_placed_by_key = p->partitions_by_key ||
+                            (was_read && r->key.bytes.p != NULL && is_from_other_layout(p, object));
+    if (!is_placed_by_key)
         send_member_partition(p, r, object, "partition");
     if (!was_read || !lacks_timestamp(doc, object))
         send_member_time(p, r, object, "time");

@@ -3,6 +3,7 @@
 #define EVENTS_SEND_PARSE_H
 
 #include "base/json.h"
+#include "base/map.h"
 #include "events/send/broken_text.h"
 #include "events/send/request.h"
 
@@ -19,6 +20,7 @@ struct send_parser {
     bool partitions_by_key;      /* the partition numbers of an envelope are ignored */
     bool splits;                 /* the elements of an array are records */
     struct slice fingerprint;    /* stands for the body in a repeated request; or SLICE_NULL */
+    struct map sources;          /* topic that a record names -> bool, is_from_other_layout */
 };
 
 /* ---- record.c ---- */

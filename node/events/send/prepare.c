@@ -264,8 +264,10 @@ void send_prepare(struct send_request *r, const struct send_input *in)
         .arena = &r->arena,
         .defaults = {.time_ms = in->time_ms, .partition = -1, .offset = -1, .request = r},
     };
+    map_init(&p.sources, in->spread);
     if (take_body(&p) && take_partition(&p) && parse[in->dialect](&p) &&
         take_keys_from_values(&p) && send_convert(&p) && send_carry_headers(&p))
         assign_partitions(&p);
+    map_free(&p.sources);
     json_free(&p.doc);
 }

@@ -5,6 +5,7 @@
 
 #include "base/arena.h"
 #include "catalogue/view.h"
+#include "policy/access/caller.h"
 #include "wire/batch.h"
 #include "wire/outcome.h"
 
@@ -29,6 +30,7 @@ struct send_input {
     enum send_dialect dialect;
     const struct view *view;
     const struct view_topic *topic;
+    const struct caller *caller;
     struct slice principal;
     struct slice media_type; /* lower case, without parameters */
     struct slice body;

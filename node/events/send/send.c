@@ -506,6 +506,7 @@ static void start(struct gateway *g, const struct caller *caller, struct slice t
                              .arg = arg};
     op->in.view = view_ref(gateway_view(g));
     op->in.topic = view_topic_by_name(op->in.view, topic);
+    op->in.caller = &op->caller;
     op->in.principal = caller_principal(&op->caller);
     op->in.time_ms = gateway_time_ms(g);
     /* Requests that arrive between two batches choose the same partition, and share a batch. */

@@ -123,6 +123,21 @@ def test_a_copy_puts_keys_where_their_later_records_go(n):
         assert len(copied) == 8 and places(topic) == copied
 
 
+def test_a_copy_reveals_no_topic() -> None:
+    with EventsNode() as n:
+        for name, partitions in ("known", 2), ("hidden", 2), ("to", 4):
+            n.make_topic(f"shop.{name}", partitions=partitions, value=OBJECT)
+        apply(n, "{kind: Grant, name: hide, effect: deny, principals: [anonymous], operations: [all], topics: [shop.hidden]}")
+        assert command(n, "access", "on", "--accept", "no-administrator")[0] == 0
+        records = [{"topic": f"shop.{name}", "partition": partition, "offset": 0, "key": "k", "value": {"from": name}}
+                   for partition in range(2) for name in ("known", "hidden", "missing")]
+        reply = post(n, "shop.to", records, envelope="true")
+        assert reply.status < 300, reply.body
+        stored = [json.loads(line) for line in command(n, "read", "shop.to", "--from", "start", "-o", "json")[1].splitlines()]
+        places = {name: {r["partition"] for r in stored if r["value"]["from"] == name} for name in ("known", "hidden", "missing")}
+        assert len(places["known"]) == 1 and places["hidden"] == places["missing"] == {0, 1}, places
+
+
 def test_misplaced_members(n):
     n.make_topic("shop.misplaced")
     one = [{"value": 1}]

@@ -4,6 +4,7 @@
 #include "avro/avro.h"
 #include "base/check.h"
 #include "base/json.h"
+#include "catalogue/access/view_permits.h"
 #include "events/send/batcher.h"
 
 #define PAIR(name, value)                                                                          \
@@ -63,6 +64,15 @@ const struct view_topic *__wrap_view_topic_by_name(const struct view *v, struct 
     (void)v;
     source.partitions_n = (int32_t)name.n;
     return &source;
+}
+
+bool __wrap_view_permits_client(const struct view *v, const struct caller *c,
+                                struct access_need need, struct slice name)
+{
+    (void)v;
+    (void)c;
+    (void)need;
+    return name.n != 1;
 }
 
 static void run_request(size_t form, struct slice body)
