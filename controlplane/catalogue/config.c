@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 enum { WORDS_MAX = 6, NUMBER_DIGITS_MAX = 64 };
+enum { ANY_RECORD_BYTES = 2147483639 }; /* the largest array of a JVM */
 
 struct known {
     struct config_setting is;
@@ -26,7 +27,7 @@ struct known {
     .is = {name, SETTING_##type, fallback, NULL, about, true}
 
 #define FOREVER     "9223372036854775807"
-#define ANY_RECORD  "2147483639" /* the largest array of a JVM */
+#define ANY_RECORD  "2147483639" /* ANY_RECORD_BYTES */
 #define NO_COPY_LAG "Ignored: the node setting tier-upload-after limits the wait for an upload."
 #define NO_LEVEL    "Batches are stored as the producer compressed them."
 #define SYNCED      "Ignored: every record is synced before it is acknowledged."
@@ -421,7 +422,7 @@ int64_t config_own_number(const struct view_topic *t, const char *name)
 int64_t config_decompressed_bytes(const struct view_topic *t)
 {
     int64_t own = config_own_number(t, CONFIG_DECOMPRESSED);
-    return own < slice_to_int(SLICE_LIT(ANY_RECORD), INT32_MAX) ? own : 0;
+    return own < ANY_RECORD_BYTES ? own : 0;
 }
 
 int64_t config_batch_max_bytes(int64_t record_max_bytes)

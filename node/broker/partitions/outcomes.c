@@ -48,13 +48,16 @@ void outcomes_list_refusals(struct produce_part *part, enum wire_outcome_kind ki
                          &refusal[i].verdict);
 }
 
-/* A sender that reads the topic masked may be denied outcomes, and then sends each record alone.
- * The verdict does not depend on the stored records, so the acknowledgement can have it. */
+bool outcomes_go_in_message(const struct produce_part *part)
+{
+    return part->hides_reuse && !outcomes_are_wanted(part) && part->batch.records_count == 1;
+}
+
 static void report_quarantined(struct produce_part *part, const struct verdict *v)
 {
     const struct view_topic *t = part->partition->topic->view;
     char text[2 * sizeof *v]; /* its texts, with room for the topic's name */
-    if (part->hides_reuse && !outcomes_are_wanted(part) && part->batch.records_count == 1)
+    if (outcomes_go_in_message(part))
         part->error_message = arena_printf(part->append->arena, "quarantined: %s",
                                            verdict_text(v, t->name, t->version, text, sizeof text));
 }

@@ -7,6 +7,9 @@
 #include "wire/outcome.h"
 
 bool outcomes_are_wanted(const struct produce_part *part);
+/* A sender that reads the topic masked may be denied outcomes, and then sends each record alone.
+ * The verdict does not depend on the stored records, so the acknowledgement can have it. */
+bool outcomes_go_in_message(const struct produce_part *part);
 void outcomes_list_refusals(struct produce_part *part, enum wire_outcome_kind kind,
                             const struct admit_refusal *refusal, size_t n);
 /* For a stored batch: lists the invalid records that the contract's mode has let pass. */

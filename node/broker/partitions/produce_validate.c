@@ -59,8 +59,8 @@ void produce_judge(struct broker *b, struct produce_part *part)
         part->job->moves = part->append->moves;
         part->job->corrects = part->append->redrive.corrects;
         part->job->lists_spared = part->append->redrive.is_selection;
-        part->job->lists_violations = outcomes_are_wanted(part) || part->span ||
-                                      (part->hides_reuse && part->batch.records_count == 1);
+        part->job->lists_violations =
+            outcomes_are_wanted(part) || outcomes_go_in_message(part) || part->span;
         part->job->away_max_bytes = quarantine_max_bytes(b);
         part->job->drops_invalid = part->acks == 0; /* no response can tell what to send again */
     } else {
