@@ -7,10 +7,14 @@
 #include "decide/recovery/recover.h"
 #include "decide/standby/standby.h"
 
+#define DENY_DESCRIPTION                                                                           \
+    "A recovery has lost this topic's contract, and any mask with it. Apply a contract and run "   \
+    "writ restore --open, or delete this Grant."
+
 static struct slice name_by_id(struct plan *p, const struct topic_id *id)
 {
     struct bytes text = {0};
-    bytes_add_str(&text, "recovered-");
+    bytes_add_str(&text, SALVAGE_NAME_PREFIX);
     hex_add(&text, slice_of(id->bytes, sizeof id->bytes));
     struct slice name = arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
@@ -27,7 +31,7 @@ static void deny_reading(struct plan *p, const struct topic_id *id, struct slice
     item[2] = topic;
     d->kind = DOCUMENT_GRANT;
     d->grant = (struct grant){.name = name_by_id(p, id),
-                              .description = SLICE_LIT(SALVAGE_DENY_DESCRIPTION),
+                              .description = SLICE_LIT(DENY_DESCRIPTION),
                               .principals = {&item[0], 1},
                               .operation_names = {&item[1], 1},
                               .operations = 1U << ACCESS_READ,

@@ -13,9 +13,7 @@ void damage_note_skip(struct plan *p, const struct view_topic *t, int32_t partit
 /* ---- decide_salvage.c */
 /* REQUEST_RECOVER with recovery.salvage set. */
 void decide_salvage(struct plan *p);
-/* Identifies the Grants with which it closes topics. */
-#define SALVAGE_DENY_DESCRIPTION                                                                   \
-    "A recovery has lost this topic's contract, and any mask with it. Apply a contract and run "   \
-    "writ restore --open, or delete this Grant."
+/* With a topic's ID in hexadecimal, names the Grant that closes it, and a nameless topic. */
+#define SALVAGE_NAME_PREFIX "recovered-"
 
 #endif

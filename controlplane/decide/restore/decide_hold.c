@@ -1,5 +1,6 @@
 #include "decide/restore/restore.h"
 
+#include "base/codec.h"
 #include "catalogue/document_row.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/restore/last_backup.h"
@@ -194,6 +195,16 @@ static void end_refill(struct plan *p)
     restoring_release_all(p);
 }
 
+static bool is_salvage_deny(const struct grant *g)
+{
+    const struct slice prefix = SLICE_LIT(SALVAGE_NAME_PREFIX);
+    struct topic_id id;
+    size_t n;
+    return g->deny && g->topics.n == 1 && g->name.n == prefix.n + 2 * sizeof id.bytes &&
+           slice_eq(slice_of(g->name.p, prefix.n), prefix) &&
+           hex_get(slice_from(g->name, prefix.n), id.bytes, sizeof id.bytes, &n);
+}
+
 /* Deletes the denies of salvaged topics that have a contract again. */
 static void end_salvage_denies(struct plan *p)
 {
@@ -201,7 +212,7 @@ static void end_salvage_denies(struct plan *p)
     for (size_t i = from; i < from + n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
         const struct grant *g = &d->document->grant;
-        if (!slice_eq_str(g->description, SALVAGE_DENY_DESCRIPTION) || g->topics.n != 1 ||
+        if (!is_salvage_deny(g) ||
             !view_contract_origin(p->v, view_topic_live(p->v, g->topics.item[0])))
             continue;
         struct row row = document_row(d->kind, d->name);

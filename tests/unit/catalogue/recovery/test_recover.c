@@ -372,6 +372,11 @@ static void test_a_topic_that_lost_its_contract_stays_closed(void **state)
     assert_true(may_read(&w, "other") && !may_read(&w, "named") && !may_read(&w, nameless));
 
     world_must(&w, "[" BYTES_TOPIC("named", ",\"retention\":{\"time\":\"forever\"}") "]", true);
+    world_must(&w,
+               "[{\"kind\":\"Grant\",\"name\":\"recovered-01000000000000000000000000000000\","
+               "\"description\":\"edited\",\"effect\":\"deny\",\"principals\":[\"*\"],"
+               "\"operations\":[\"read\"],\"topics\":[\"named\"]}]",
+               true);
     assert_false(may_read(&w, "named"));
     restore_step(&w, RESTORE_STEP_OPEN, SLICE_NULL);
     assert_true(may_read(&w, "named") && !may_read(&w, nameless));
