@@ -318,6 +318,10 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
     m->plain_bytes += record->bytes.n;
     if (m->is_erased && m->is_erased(m->arg, &identity))
         return WIRE_FILTER_DROP;
+    if (m->blanks) {
+        *to = (struct wire_replacement){0};
+        return WIRE_FILTER_REPLACE;
+    }
     if (k->withholds_all)
         return withhold_record(m, offset, MASK_NO_REPLACEMENT);
     if (!k->mask)
@@ -378,7 +382,7 @@ int admit_mask_batches(struct admit_masking *m, struct slice batches, struct adm
                                  .omits_ids = m->origin != NULL};
     int code = 0;
     m->rest_offset = 0;
-    if (m->origin)
+    if (m->origin && !m->blanks)
         begin_masking(&k);
     while (code == 0 && !filter.rest_delta && has_whole_batch(batches)) {
         struct wire_batch b;

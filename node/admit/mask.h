@@ -18,6 +18,7 @@ struct admit_masking {
     const struct view_topic *topic; /* that stores the batches */
     int32_t partition;
     const struct view_topic *origin; /* view_mask_origin; NULL: records are only dropped */
+    bool blanks;                     /* with `origin`: a record keeps only its offset and time */
     /* Is the record erased? It is then dropped, and not reported as withheld. May be NULL. */
     bool (*is_erased)(void *arg, const struct record_identity *record);
     /* Called for each withheld record, in order. May be NULL. */

@@ -75,12 +75,21 @@ struct last_topic {
     struct last_clearance clearance;
 };
 
+/* On a backup's connection, masked records are blank (fetch_redact.c). It must ask for them. */
+static enum disclosure_purpose fetch_purpose(const struct fetch_part *part)
+{
+    const struct wire_fetch_request *req = fetch_row(part)->request;
+    if (req->needs_real)
+        return PURPOSE_COPY;
+    bool wants_blank = part->as_uncleared && part->work->audience == AUDIENCE_BACKUP;
+    return wants_blank ? PURPOSE_RESTORE : PURPOSE_READ;
+}
+
 static void fetch_check_clearance(const struct broker *b, struct fetch_part *part,
                                   const struct topic_row *t, struct last_clearance *last)
 {
     const struct request_row *row = fetch_row(part);
-    const struct wire_fetch_request *req = row->request;
-    enum disclosure_purpose purpose = req->needs_real ? PURPOSE_COPY : PURPOSE_READ;
+    enum disclosure_purpose purpose = fetch_purpose(part);
     if (last->topic != t || last->as_uncleared != part->as_uncleared)
         *last = (struct last_clearance){t, part->as_uncleared,
                                         clearance_of(b, row, t->view, purpose, part->as_uncleared)};

@@ -27,8 +27,8 @@ static bool lacks_needed_lease(const struct view *v, const struct recipient *to,
         return false;
     if (!is_root(to))
         return view_reads_need_lease(v);
-    bool is_whole =
-        purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT;
+    bool is_whole = purpose == PURPOSE_READ || purpose == PURPOSE_COPY ||
+                    purpose == PURPOSE_ATTACHMENT || purpose == PURPOSE_RESTORE;
     return is_whole && view_has_partner(v);
 }
 
@@ -110,6 +110,8 @@ static enum disclosure disclose_uncleared(const struct recipient *to, const stru
                                           const struct view_topic *origin,
                                           enum disclosure_purpose purpose)
 {
+    if (purpose == PURPOSE_RESTORE)
+        return DISCLOSURE_MASKED;
     bool is_whole = purpose == PURPOSE_READ || purpose == PURPOSE_COPY;
     if (purpose == PURPOSE_ATTACHMENT || (is_whole && view_is_object_store(t)))
         return personal_marks_attachments(&origin->contract->personal) ? DISCLOSURE_DENIED

@@ -24,6 +24,8 @@ enum disclosure_purpose {
     /* No record leaves, but the outcome can confirm a guess of its content. The result is REAL or
      * DENIED, and depends only on clearance. */
     PURPOSE_COMPARE,
+    /* Whole records, or else blank ones (admit/mask.h). MASKED stands for those. */
+    PURPOSE_RESTORE,
 };
 
 /* With neither a caller nor a team, it has no clearance. */

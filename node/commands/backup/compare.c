@@ -20,15 +20,18 @@ static bool find_last(struct slice records, int64_t start, int64_t end, struct w
     return found;
 }
 
-bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, int64_t saved_start)
+bool records_are_same(const struct kafka *k, const struct wire_batch *a, const struct wire_batch *b,
+                      int64_t saved_start)
 {
-    struct overlap o = {.start = saved_start};
+    struct overlap o = {.start = saved_start, .is_blank = k->is_blank};
     if (a->base_offset != b->base_offset)
         return false;
     if (a->records_count == b->records_count && a->base_timestamp == b->base_timestamp &&
         slice_eq(a->records, b->records))
         return true;
-    if (a->records_count == wire_batch_offsets(a) && b->records_count == wire_batch_offsets(b))
+    bool are_whole =
+        a->records_count == wire_batch_offsets(a) && b->records_count == wire_batch_offsets(b);
+    if (are_whole && (!k->is_blank || a->records_count != b->records_count))
         return false;
     overlap_begin(&o, a->bytes);
     overlap_take(&o, b);
@@ -53,7 +56,7 @@ static int compare_batch(struct kafka *k, const struct bound *now, const struct 
     *is_emptied = parsed && theirs.records_count == 0 && theirs.base_offset == ours->base_offset &&
                   theirs.last_offset_delta == ours->last_offset_delta;
     if (rc == 0 && !*is_emptied)
-        *out = parsed && records_are_same(ours, &theirs, saved_start) ? LIKE_SAME : LIKE_OTHER;
+        *out = parsed && records_are_same(k, ours, &theirs, saved_start) ? LIKE_SAME : LIKE_OTHER;
     return rc == ERR_LIMIT ? 0 : rc; /* retention has just deleted it */
 }
 

@@ -47,8 +47,9 @@ static bool is_same(const struct overlap *o, const struct wire_batch *b,
 {
     ASSERT(o->is_open && o->has_record);
     return wire_record_timestamp(&o->batch, &o->record) == wire_record_timestamp(b, r) &&
-           slice_eq(o->record.key, r->key) && slice_eq(o->record.value, r->value) &&
-           slice_eq(o->record.headers, r->headers);
+           (o->is_blank ||
+            (slice_eq(o->record.key, r->key) && slice_eq(o->record.value, r->value) &&
+             slice_eq(o->record.headers, r->headers)));
 }
 
 void overlap_begin(struct overlap *o, struct slice saved)

@@ -14,6 +14,7 @@ struct overlap_side {
 /* Start with zeroes. The findings accumulate over all files. */
 struct overlap {
     int64_t start; /* may be set: the saved batches may lack the records before this offset */
+    bool is_blank; /* may be set: the partition's records have only offsets and times */
 
     bool conflict;    /* an offset has a record that the backup's history cannot have had */
     bool other_epoch; /* an offset has another leader epoch than when it was saved */

@@ -62,8 +62,10 @@ enum likeness {
 };
 /* Compares a saved batch `a` with the cluster's `b`. Ignores the leader epoch and the producer,
  * which are specific to a cluster. Compaction may have removed records from either batch, and `a`
- * may lack those before `saved_start`. */
-bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, int64_t saved_start);
+ * may lack those before `saved_start`. `b` is from the last fetch of `k`; if that was blank, only
+ * offsets and times are compared. */
+bool records_are_same(const struct kafka *k, const struct wire_batch *a, const struct wire_batch *b,
+                      int64_t saved_start);
 /* Compares the last records that the partition and the backup have at the same offsets. `now` has
  * the start and the end of the partition. */
 int records_compare(struct kafka *k, struct location *location, const struct manifest_partition *p,

@@ -35,13 +35,14 @@ struct kafka_foreign {
 
 struct kafka {
     struct client_cluster cluster;
-    struct kafka_foreign foreign;      /* all zero after kafka_open */
-    char client_id[32];                /* "writ-" and the command, for the nodes' logs */
-    bool backs_up;                     /* read everything; for cluster administrators */
-    bool accepts_masked;               /* else reading a masked topic needs clearance */
-    bool explains_refusal;             /* a reader calls kafka_is_unconfirmed */
-    bool prefers_given;                /* try the given servers before a node's own address */
-    int64_t trouble_max_ms;            /* retry limit of kafka_again; default 2 minutes */
+    struct kafka_foreign foreign; /* all zero after kafka_open */
+    char client_id[32];           /* "writ-" and the command, for the nodes' logs */
+    bool backs_up;                /* read everything; for cluster administrators */
+    bool accepts_masked;          /* else reading a masked topic needs clearance */
+    bool accepts_blank;           /* with backs_up: without clearance, get only offsets and times */
+    bool explains_refusal;        /* a reader calls kafka_is_unconfirmed */
+    bool prefers_given;           /* try the given servers before a node's own address */
+    int64_t trouble_max_ms;       /* retry limit of kafka_again; default 2 minutes */
     const volatile sig_atomic_t *stop; /* nonzero stops kafka_again; may be NULL */
     struct kafka_node node[KAFKA_NODES_MAX];
     size_t nodes_n;
@@ -52,6 +53,7 @@ struct kafka {
     const struct wire_metadata_response *metadata;
     int64_t controller_asked_ms, no_controller_since_ms; /* kafka_lacks_controller */
     int64_t purged_offset; /* from the last records_fetch: tombstones below may be missing */
+    bool is_blank;         /* the last records_fetch got only offsets and times */
     int32_t throttle_ms;   /* from the last Fetch: how long a quota makes the client wait */
     bool timed_out;        /* the last request was sent, and got no response in time */
 };

@@ -10,14 +10,19 @@ enum {
     APPEND_TIMEOUT_MS = 30000,
 };
 
+int records_need_clearance(struct slice topic, struct err *err)
+{
+    return err_set(err, ERR_DENIED,
+                   "%.*s has masked personal data, and this needs its real records: you need a "
+                   "Grant with personal: true for the topic, or the admin token",
+                   SLICE_FMT(topic));
+}
+
 int records_error(const struct wire_fetch_response_partition *got, struct slice topic,
                   struct err *err)
 {
     if (got->error_code != 0 && got->lacks_clearance)
-        return err_set(err, ERR_DENIED,
-                       "%.*s has masked personal data, and this needs its real records: you need a "
-                       "Grant with personal: true for the topic, or the admin token",
-                       SLICE_FMT(topic));
+        return records_need_clearance(topic, err);
     return kafka_error_of("read", got->error_code, "topic", topic, got->partition_index, err);
 }
 
@@ -62,6 +67,7 @@ int records_fetch_many(struct kafka *k, int32_t node, bool committed, struct rec
         p[i].partition = wanted[i].partition;
         p[i].fetch_offset = wanted[i].offset;
         p[i].partition_max_bytes = wanted[i].max_bytes;
+        p[i].as_uncleared = wanted[i].wants_blank;
         t[req.topics_n - 1].partitions_n++;
     }
     req.topics = t;
@@ -69,7 +75,7 @@ int records_fetch_many(struct kafka *k, int32_t node, bool committed, struct rec
     req.min_bytes = 1;
     req.isolation_level = (int8_t)committed;
     req.max_bytes = n == 1 ? wanted->max_bytes : RECORDS_FETCH_BYTES;
-    req.needs_real = !k->accepts_masked;
+    req.needs_real = !k->accepts_masked && !wanted->wants_blank;
     int rc = kafka_call(k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
     k->throttle_ms = rc == 0 ? ((const struct wire_fetch_response *)response)->throttle_time_ms : 0;
     return rc != 0 ? rc : match_response(response, node, wanted, n, err);
@@ -79,10 +85,14 @@ static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t
                  bool committed, int32_t max_bytes,
                  const struct wire_fetch_response_partition **got, struct err *err)
 {
-    struct records_wanted one = {topic, partition, max_bytes, offset, NULL};
+    struct records_wanted one = {
+        .topic = topic, .partition = partition, .max_bytes = max_bytes, .offset = offset};
     int32_t node;
     int rc = kafka_leader(k, topic, partition, &node, err);
     if (rc == 0)
+        rc = records_fetch_many(k, node, committed, &one, 1, err);
+    k->is_blank = one.wants_blank = rc == 0 && k->accepts_blank && one.got->lacks_clearance;
+    if (one.wants_blank)
         rc = records_fetch_many(k, node, committed, &one, 1, err);
     if (rc != 0)
         return rc;

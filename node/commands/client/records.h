@@ -36,6 +36,7 @@ struct records_wanted {
     int32_t partition, max_bytes;
     int64_t offset;
     const struct wire_fetch_response_partition *got; /* the result; valid until the next call */
+    bool wants_blank;                                /* see kafka.accepts_blank */
 };
 
 /* One Fetch for several partitions of one leader. It returns as soon as any has records or an
@@ -73,6 +74,8 @@ int records_append_request(struct kafka *k, struct wire_append_request req,
 int records_delete(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                    struct err *err);
 
+/* Returns ERR_DENIED, and names the Grant that is missing. */
+int records_need_clearance(struct slice topic, struct err *err);
 /* Like kafka_error, for one partition of a Fetch. It names the Grant if clearance is missing. */
 int records_error(const struct wire_fetch_response_partition *got, struct slice topic,
                   struct err *err);

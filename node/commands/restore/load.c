@@ -122,13 +122,19 @@ int load_delete_before(struct load *l, const struct bound *at, int64_t offset, s
     return rc;
 }
 
+static bool is_own_batch(const struct kafka *k, const struct wire_batch *ours,
+                         const struct wire_batch *theirs)
+{
+    if (k->is_blank && ours->records_count > 0)
+        return theirs->records_count == ours->records_count && records_are_same(k, ours, theirs, 0);
+    return theirs->base_offset == ours->base_offset && theirs->crc == ours->crc &&
+           slice_eq(theirs->records, ours->records);
+}
+
 /* The log may begin with a batch that straddles the saved start. The records before the start are
- * deleted only if that batch is exactly the backup's own, so never a record of a client. A caller
- * without clearance cannot read it back, and need not if the log was empty and is closed to
- * clients.
- */
+ * deleted only if that batch is the backup's own, so never a record of a client. */
 static int set_start(struct load *l, const struct bound *at, struct slice first, int64_t start,
-                     bool is_closed, struct err *err)
+                     struct err *err)
 {
     struct slice found = SLICE_NULL;
     struct wire_batch ours, theirs;
@@ -141,10 +147,8 @@ static int set_start(struct load *l, const struct bound *at, struct slice first,
         if (rc != 0 || now != ours.base_offset)
             continue;
         rc = records_fetch(&l->k, at->topic, at->partition, now, &found, err);
-        bool is_ours = rc == 0 && wire_batch_parse(found, &theirs, NULL) == 0 &&
-                       theirs.base_offset == ours.base_offset && theirs.crc == ours.crc &&
-                       slice_eq(theirs.records, ours.records);
-        if (is_ours || (rc == ERR_DENIED && is_closed && at->offset[BOUND_END] == 0))
+        if (rc == 0 && wire_batch_parse(found, &theirs, NULL) == 0 &&
+            is_own_batch(&l->k, &ours, &theirs))
             rc = delete_before(&l->k, at, start, err);
     } while (kafka_again(&l->k, rc, &since_ms));
     return rc == ERR_LIMIT ? 0 : rc; /* retention has already deleted them */
@@ -177,9 +181,8 @@ static int complete(struct load *l, const struct load_item *item, struct err *er
     const struct manifest_partition *p = &item->topic->partition[item->at.partition];
     int rc = item->step == LOAD_APPEND ? send_batches(l, p, &item->at, records, err) : 0;
     l->sent -= rc == 0 && item->step == LOAD_APPEND ? item->deleted_n : 0;
-    return rc != 0 || item->step == LOAD_DONE
-               ? rc
-               : set_start(l, &item->at, records, item->start, true, err);
+    return rc != 0 || item->step == LOAD_DONE ? rc
+                                              : set_start(l, &item->at, records, item->start, err);
 }
 
 void load_flush(struct load *l,
@@ -216,7 +219,7 @@ static int load_empty(struct load *l, const struct manifest_topic *t, const stru
     if (defer(l, t, now, batch, p->end, 0))
         return 0;
     int rc = now->offset[BOUND_END] == 0 ? send_batches(l, p, now, batch, err) : 0;
-    return rc != 0 ? rc : set_start(l, now, batch, p->end, l->defers, err);
+    return rc != 0 ? rc : set_start(l, now, batch, p->end, err);
 }
 
 int load_gap(struct load *l, const struct manifest_partition *p, struct bound *now, struct err *err)
@@ -302,7 +305,7 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
             rc = send_rest(l, p, now, records, err);
             l->sent -= rc == 0 ? deleted_n : 0;
             if (rc == 0 && has_start)
-                rc = set_start(l, now, records, p->start, l->defers, err);
+                rc = set_start(l, now, records, p->start, err);
         }
         l->done += (uint64_t)(c->end - c->first);
         progress_step(&l->progress, l->done, l->total);

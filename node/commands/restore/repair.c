@@ -98,7 +98,7 @@ static enum likeness compare_at(struct repair *r, int64_t offset, bool *other_ep
     if (rc == 0 && found.n > 0 && wire_batch_parse(bytes_slice(&own), &ours, NULL) == 0 &&
         wire_batch_parse(found, &theirs, NULL) == 0) {
         int64_t start = r->source.partition != NULL ? r->source.partition->start : 0;
-        if (ours.base_offset < start ? records_are_same(&ours, &theirs, start)
+        if (ours.base_offset < start ? records_are_same(&r->k, &ours, &theirs, start)
                                      : ours.base_offset == theirs.base_offset &&
                                            ours.base_timestamp == theirs.base_timestamp &&
                                            slice_eq(ours.records, theirs.records))

@@ -191,6 +191,7 @@ int restore_check(struct restore *r)
         return cli_usage(r->c, "--accept loses-records needs --beside and --topic");
     int exit = kafka_open(&r->l.k, cli_nodes(r->c));
     r->l.k.backs_up = true; /* it reads records to compare them with the backup */
+    r->l.k.accepts_blank = true;
     if (exit == 0)
         exit = ask_cluster(r, &governance);
     if (exit != 0)

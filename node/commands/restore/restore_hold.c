@@ -78,7 +78,7 @@ static int tell_topics(const struct cli *c, const struct view *v)
     struct err err;
     size_t n = 0;
     int exit = kafka_open(&k, cli_nodes(c));
-    k.backs_up = true;
+    k.backs_up = k.accepts_blank = true;
     if (exit == 0 && kafka_metadata(&k, true, &err) != 0)
         exit = parts_fail(&err);
     for (size_t i = 0; i < v->topics_n && exit == 0; i++) {

@@ -111,6 +111,9 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
         bool is_strict = !longer || (r->beside && saved && !saved->compaction.on);
         if (k < t->partitions_n && (is_strict || (r->beside && must_refill(r, c))))
             rc = restore_compare(r, &t->partition[k], b, &like, err);
+        /* Equal times do not show that another topic has the saved records. */
+        if (rc == 0 && like == LIKE_SAME && r->l.k.is_blank && !related && !r->held[i])
+            return records_need_clearance(b->topic, err);
         like = like == LIKE_OTHER && !is_strict ? LIKE_UNKNOWN : like;
         if (rc == 0 && k < t->partitions_n && !longer && like == LIKE_UNKNOWN && must_refill(r, c))
             rc = refill_compare_age(r, t, b, &like, err);

@@ -33,12 +33,12 @@ static bool last_batch_in(struct slice rest, int64_t start, int64_t end, struct 
 }
 
 /* An earlier refill has written saved batches in a later epoch. */
-static bool is_saved_batch(const struct wire_batch *kept, const struct wire_batch *saved,
-                           int64_t start)
+static bool is_saved_batch(const struct kafka *k, const struct wire_batch *kept,
+                           const struct wire_batch *saved, int64_t start)
 {
     return kept->partition_leader_epoch == saved->partition_leader_epoch ||
            (kept->partition_leader_epoch > saved->partition_leader_epoch &&
-            records_are_same(saved, kept, start));
+            records_are_same(k, saved, kept, start));
 }
 
 /* Goes back through the saved batches until the log has one. Lowers *from to the
@@ -59,8 +59,8 @@ static int find_divergence(struct load *l, const struct manifest_partition *p,
         for (; rc == 0 && last_batch_in(bytes_slice(&l->data), start, end, &saved);
              end = saved.base_offset) {
             rc = fetch_batch_at(l, now, saved.base_offset, &kept, err);
-            if (rc != 0 || is_saved_batch(&kept, &saved, p->start) || kept.base_offset < start ||
-                wire_batch_last_offset(&saved) < p->start)
+            if (rc != 0 || is_saved_batch(&l->k, &kept, &saved, p->start) ||
+                kept.base_offset < start || wire_batch_last_offset(&saved) < p->start)
                 return rc;
             *from = min_i64(kept.base_offset, saved.base_offset);
             bytes_clear(first);

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import urllib.parse
@@ -150,6 +151,69 @@ def test_a_restore_keeps_the_mask() -> None:
         done = writ_as(n, token, "restore", f"{n.base}/cut", "--beside", "--topic", "shop.t")
         assert done.returncode == 0, done.stderr
         assert n.records("shop.t", "%o") == ["2", "3"]
+
+
+def test_a_resumed_restore_and_a_refill_need_no_clearance() -> None:
+    with LinkNode("--governance", "optional") as n:
+        def declare() -> None:
+            apply(n, {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "mode": "quarantine",
+                      "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}}}},
+                      "personal": {"mode": "mask", "fields": ["/email"]}})
+
+        def delete() -> None:
+            n.command("delete", "topic", "shop.t", "--now", "--accept", "loses-records")
+
+        def send(email: str = "first") -> None:
+            n.produce("shop.t", [json.dumps({"email": email})] * 3 + ["invalid"], "-X", "linger.ms=500")
+
+        def restore(place: str, code: int = 0) -> str:
+            done = writ_as(n, token, "restore", f"{n.base}/{place}", "--beside", "--topic", "shop.t")
+            assert done.returncode == code, done.stderr
+            return done.stderr
+
+        def stored() -> list[str]:
+            return [n.command("read", name, "--from", "start", "-o", "json").stdout for name in ("shop.t", "shop.t.quarantine")]
+
+        mask(n)
+        token = uncleared_administrator(n)
+        declare()
+        send()
+        n.command("backup", f"{n.base}/long")
+        shutil.copytree(f"{n.base}/long", f"{n.base}/short")
+        n.command("topic", "cut", "shop.t", "--before", "2", "--accept", "loses-records")
+        send("later")
+        n.command("backup", f"{n.base}/long")
+        expected = stored()
+
+        # The first run stops when it has created the topic.
+        delete()
+        last = next(p for p in pathlib.Path(n.base, "long").rglob("*") if p.is_file() and b'"later"' in p.read_bytes())
+        last.rename(f"{n.base}/aside")
+        restore("long", 1)
+        pathlib.Path(n.base, "aside").rename(last)
+        restore("long")
+        assert stored() == expected
+
+        # A refill adds the last records, and sets the start within the first batch.
+        delete()
+        restore("short")
+        restore("long")
+        assert stored() == expected
+
+        delete()
+        restore("short")
+        send("other")
+        assert "has other records than the backup" in restore("long", 1)
+
+        # In a topic of another origin, equal times prove nothing.
+        for place, emails in ("first", ["a", "b"]), ("second", ["c"]):
+            delete()
+            declare()
+            for email in emails:
+                record = {"time": "2026-01-01T00:00:00Z", "value": {"email": email}}
+                assert n.events("POST", "/v1/topics/shop.t/records?envelope=true", record).status == 200
+            n.command("backup", f"{n.base}/{place}")
+        assert "Grant with personal: true" in restore("first", 1)
 
 
 @suite("soak")

@@ -52,7 +52,8 @@ static void add_part(struct broker *b, struct redact_job *job, struct fetch_part
     }
     item->part = (uint32_t)(part - part->work->part);
     item->keeps_resolved = part->work->copies_log;
-    item->from = part->is_masked ? part->from : 0;
+    item->blanks = part->is_masked && part->work->audience == AUDIENCE_BACKUP;
+    item->from = part->is_masked && !item->blanks ? part->from : 0;
     item->room = part->max_bytes > 0 ? (uint64_t)part->max_bytes : 0;
     if (part->tiered)
         batches.bytes = slice_of(part->tiered->data + part->range.position, part->range.size_bytes);

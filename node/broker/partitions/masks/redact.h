@@ -26,6 +26,7 @@ struct redact_omission {
 struct redact_item {
     uint32_t part; /* the owner's index */
     bool masks;
+    bool blanks;         /* admit/mask.h */
     bool keeps_resolved; /* catalogue/redrive/resolved.h */
     int64_t from;        /* records below it are left out without being counted */
     uint64_t room;       /* no further batch is taken once the result has this size */

@@ -117,6 +117,7 @@ static void redact_item(struct redact_job *job, struct redact_item *item, uint64
                               .topic = item->topic,
                               .partition = item->partition,
                               .origin = item->masks ? item->origin : NULL,
+                              .blanks = item->blanks,
                               .is_erased = is_left_out,
                               .on_withheld = on_withheld,
                               .arg = item};

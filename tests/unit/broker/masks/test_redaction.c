@@ -253,6 +253,21 @@ static void test_cleared_readers_get_file_ranges(void **state)
     world_free(w);
 }
 
+static void expect_blank_record(struct slice records)
+{
+    struct wire_batch b;
+    struct wire_record_iter it;
+    struct wire_record r;
+    struct bytes scratch = {0};
+    struct err err;
+    assert_int_equal(wire_batch_parse(records, &b, NULL), 0);
+    assert_int_equal(b.records_count, 1);
+    assert_int_equal(wire_record_iter_open(&it, &b, 1 << 20, NULL, &scratch, NULL), 0);
+    assert_int_equal(wire_record_next(&it, &r, &err), 1);
+    assert_true(r.key.p == NULL && r.value.p == NULL && r.headers_count == 0);
+    bytes_free(&scratch);
+}
+
 static void test_copies_fail_without_clearance(void **state)
 {
     (void)state;
@@ -272,6 +287,10 @@ static void test_copies_fail_without_clearance(void **state)
         assert_int_equal(p->error_code, WIRE_E_TOPIC_AUTHORIZATION_FAILED);
         assert_true(p->lacks_clearance && p->records.n == 0);
     }
+    copy[0]->partition->as_uncleared = true;
+    send_fetch(copy[0]);
+    expect_blank_record(receive(copy[0])->records);
+    copy[0]->partition->as_uncleared = false;
     clear(w, "ada");
     for (int i = 0; i < 2; i++)
         assert_int_equal(fetch_from(copy[i], 0).real, 1);
