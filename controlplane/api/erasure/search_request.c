@@ -234,7 +234,7 @@ static bool select_named(struct api_ctx *x, struct slice name, search_denial *de
     if (!seen)
         api_problem(x, 404, "topic.unknown", "topic %.*s does not exist", SLICE_FMT(name));
     else if (!map_get(named, name))
-        api_problem(x, 422, "personal.no-subject", "the contract of %.*s has no personal.subject",
+        api_problem(x, 422, "personal.no-subject", "the contract of %.*s has no personal.subjects",
                     SLICE_FMT(name));
     return map_get(named, name) != NULL;
 }
@@ -311,12 +311,12 @@ bool search_request_add_topics(struct api_ctx *x, struct search_request *r, sear
         api_problem(x, 503, "unavailable", "the topics are being restored: try again afterwards");
     else if (gaps->n)
         api_problem(x, 403, "access.denied",
-                    "%.*s may not do this in any topic that has personal.subject; name one to see "
+                    "%.*s may not do this in any topic that has personal.subjects; name one to see "
                     "what is missing",
                     SLICE_FMT(x->principal));
     else
         api_problem(x, 422, "personal.no-subject",
-                    "no contract has personal.subject, which names the ID of a person");
+                    "no contract has personal.subjects, which names the ID of a person");
     return false;
 }
 

@@ -19,7 +19,7 @@ static const struct column list_columns[] = {
     {"RECORDS", "records"},
     {"REQUESTER", "requester"},
     {"BEGUN", "created_at"},
-    {"DONE", "done_at"},
+    {"CLUSTER CLEAN", "done_at"},
 };
 
 /* ---- the report ---- */
@@ -98,7 +98,7 @@ static void print_report(const struct body_erasure *erasure, struct arena *a)
     print_fact("Requester", s->requester, a);
     print_fact("Approver", s->approver, a);
     table_fact("Begun", s->created_at);
-    table_fact("Done", s->done_at);
+    table_fact("Cluster clean", s->done_at);
     table_fact("Records", arena_printf(a, "%" PRId64, s->records));
     table_fact("Standby", erasure->standby);
     print_fact("Kind", s->kind, a);

@@ -45,6 +45,7 @@ def test_it_waits_for_each_backup():
         assert "knows of no backup" in n.command("erase", "give-up", "/elsewhere", code=1).stderr
         n.command("erase", "give-up", place / "deleted")
         assert [e["state"] for e in json.loads(n.command("erase", "list", "-o", "json").stdout)] == ["done", "done"]
+        assert "CLUSTER CLEAN" in n.command("erase", "list").stdout, "the time is not that of the last backup"
         assert not files_with(MARKER, place.path) and "erasure" not in writ(n, "status")
         assert "backup.given-up" in n.command("audit").stdout
 

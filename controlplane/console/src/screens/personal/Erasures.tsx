@@ -38,7 +38,7 @@ function Details({ erasure }: { erasure: ErasureSummary }) {
           rows={[
             ["Waiting for", report.waiting_for && <Text>{report.waiting_for}</Text>],
             ["Backups that may have the records", lines(report.awaited_backups)],
-            ["Done", report.done_at && <Time value={report.done_at} />],
+            ["Cluster clean", report.done_at && <Time value={report.done_at} />],
             ["Found by", report.by],
             ["Approved by", report.approver && <Text>{report.approver}</Text>],
             [
