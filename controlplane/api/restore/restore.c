@@ -62,7 +62,8 @@ void api_take_kafka(struct api_ctx *x)
          view_hold_doubts_caller(x->view, &x->caller))) {
         api_problem(
             x, 403, "access.denied",
-            "the cluster is held, and serves only the admin token until writ restore --open");
+            "the cluster is held, and serves only the admin token until writ restore --open; "
+            "on a node, use --data");
         return;
     }
     int32_t node = take_broker(x);

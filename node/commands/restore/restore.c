@@ -201,6 +201,8 @@ static int restore_all(struct restore *r)
     if (exit == 0)
         exit = restore_check(r);
     if (exit == 0)
+        exit = restore_check_revoked(r);
+    if (exit == 0)
         exit = restore_find_erasures(r);
     if (exit == 0)
         exit = restore_find_removed(r);

@@ -6,6 +6,8 @@
 #include "commands/backup/saved.h"
 #include "commands/restore/load.h"
 
+enum { BACKUP_CLOCK_DIFFERS_MS = 3600000 }; /* the most that its host may be ahead of the nodes */
+
 /* The restore state of a topic in the manifest. */
 enum restore_topic {
     TOPIC_SKIPPED, /* not selected, or left as it is */
@@ -61,9 +63,11 @@ void restore_add_word(struct bytes *out, const char *word);
 void restore_add_options(struct bytes *out, const struct cli *c,
                          bool (*is_wanted)(const struct cli_option *option));
 
-/* restore_earlier.c: after the restore has ended, warns of each earlier topic with records whose
- * name a loaded topic has. */
+/* restore_earlier.c */
+/* After the restore has ended, warns of each earlier topic with records whose name a loaded topic
+ * has. */
 void restore_warn_earlier(struct restore *r);
+bool restore_is_connection_option(const struct cli_option *option);
 
 /* restore_histories.c */
 /* Whether the histories show that the last offset which the partition and the backup have in common
@@ -81,6 +85,20 @@ int restore_select_schemas(struct restore *r);
 /* After restore_check: fills `removed` from the cluster's audit log, and names what is left out. */
 int restore_find_removed(struct restore *r);
 void restore_omit_removed(struct restore *r, struct bytes *units);
+
+/* restore_revoked.c: after restore_check, fails if a recovered cluster has access that the backup
+ * has revoked, and lists the commands that revoke it again. */
+int restore_check_revoked(struct restore *r);
+
+/* restore_hold.c */
+/* Whether the whole cluster is known to be held. */
+bool restore_is_all_held(const struct cli *c);
+/* These restore the selection in memory, from an archive or from the cluster's current catalogue.
+ * *out is for view_unref. */
+int restore_try_archive(struct archive *a, const struct archive_selection *s,
+                        const struct view **out);
+int restore_try_current(const struct cli *c, const struct archive_selection *s,
+                        const struct view **out);
 
 /* restore_losses.c */
 /* Before any refill, fails the RELATED topics in which one could split a saved transaction. */

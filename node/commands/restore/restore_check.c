@@ -32,7 +32,12 @@ static int ask_cluster(struct restore *r, enum governance *governance)
     int exit = restore_send_units(r, SLICE_LIT("[]"), true, &a);
     if (exit == 0 && a.status / 100 != 2)
         exit = answer_tell(&a);
-    if (strcmp(answer_text(a.json, "code"), "cluster.not-empty") == 0)
+    bool is_used = strcmp(answer_text(a.json, "code"), "cluster.not-empty") == 0;
+    if (is_used && restore_is_all_held(r->c))
+        (void)fprintf(stderr, "  The cluster is held. If its restore has finished, writ restore "
+                              "--open is next\n"
+                              "  --beside adds what the cluster lacks\n");
+    else if (is_used)
         (void)fprintf(stderr,
                       "  --beside adds what the cluster lacks while its clients continue\n"
                       "  For the backup's own Policies and users, restore into a cluster from writ "

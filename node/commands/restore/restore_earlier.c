@@ -6,7 +6,7 @@
 
 enum { EARLIER_WARNINGS_MAX = 20 };
 
-static bool is_connection_option(const struct cli_option *option)
+bool restore_is_connection_option(const struct cli_option *option)
 {
     for (const struct cli_option *o = cli_remote_options; o->name != NULL; o++)
         if (strcmp(o->name, option->name) == 0)
@@ -21,7 +21,7 @@ static bool applies_again(const struct cli_option *option)
     for (size_t i = 0; i < sizeof replaced / sizeof replaced[0]; i++)
         if (strcmp(option->name, replaced[i]) == 0)
             return false;
-    return !is_connection_option(option);
+    return !restore_is_connection_option(option);
 }
 
 static bool is_chosen_by_id(const struct cli *c, const char *topic)
@@ -86,7 +86,7 @@ static void warn_left_out(struct restore *r, const struct manifest_topic *t)
                              "restore the older:\n    writ delete topic");
         restore_add_word(&text, t->name);
         bytes_add_str(&text, " --now --accept loses-records");
-        restore_add_options(&text, r->c, is_connection_option);
+        restore_add_options(&text, r->c, restore_is_connection_option);
     } else {
         bytes_add_str(&text, "This command restores them:");
     }
@@ -103,7 +103,7 @@ static void warn_left_out(struct restore *r, const struct manifest_topic *t)
     if (parts_accepts(r->c, "changes-pseudonyms"))
         bytes_add_str(&text, " --accept changes-pseudonyms");
     if (!needs_other_cluster)
-        restore_add_options(&text, r->c, is_connection_option);
+        restore_add_options(&text, r->c, restore_is_connection_option);
     (void)fprintf(stderr, "%s\n", bytes_cstr(&text));
     bytes_free(&text);
 }

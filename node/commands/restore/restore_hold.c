@@ -98,31 +98,45 @@ static void ignore_response(void *arg, struct slice response)
     (void)response;
 }
 
-/* Reads the current catalogue, which the operator may have changed since the restore. */
-static int tell_effects(const struct cli *c)
+int restore_try_archive(struct archive *a, const struct archive_selection *s,
+                        const struct view **out)
+{
+    struct err err;
+    int rc = archive_try(a, s, GOVERNANCE_ON, ignore_response, NULL, out, &err);
+    return rc != 0 ? parts_fail(&err) : 0;
+}
+
+int restore_try_current(const struct cli *c, const struct archive_selection *s,
+                        const struct view **out)
 {
     struct answer a = {0};
     struct archive *archive = NULL;
-    const struct view *v = NULL;
     struct err err;
     int exit = answer_get(c, "GET", "/v1/restore/catalogue", NULL, &a);
-    if (exit == 0 && (archive_open(bytes_slice(&a.body), clock_now_ms(), &archive, &err) != 0 ||
-                      archive_try(archive, &(struct archive_selection){.no_permissions = true},
-                                  GOVERNANCE_ON, ignore_response, NULL, &v, &err) != 0))
+    if (exit == 0 && archive_open(bytes_slice(&a.body), clock_now_ms(), &archive, &err) != 0)
         exit = parts_fail(&err);
     if (exit == 0)
-        exit = tell_topics(c, v);
-    if (v != NULL)
-        view_unref(v);
+        exit = restore_try_archive(archive, s, out);
     archive_free(archive);
     answer_free(&a);
     return exit;
 }
 
+/* Reads the current catalogue, which the operator may have changed since the restore. */
+static int tell_effects(const struct cli *c)
+{
+    const struct view *v = NULL;
+    int exit = restore_try_current(c, &(struct archive_selection){.no_permissions = true}, &v);
+    if (exit == 0)
+        exit = tell_topics(c, v);
+    if (v != NULL)
+        view_unref(v);
+    return exit;
+}
+
 /* ---- The hold ---- */
 
-/* Whether the whole cluster is known to be held. */
-static bool is_all_held(const struct cli *c)
+bool restore_is_all_held(const struct cli *c)
 {
     struct answer a = {0};
     bool is_held = answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0 &&
@@ -140,7 +154,8 @@ int restore_hold_open(const struct cli *c)
                             "option but --dry-run");
     if (cli_flag(c, "dry-run"))
         return tell_effects(c);
-    if (is_all_held(c) && tell_effects(c) != 0) /* its failure must not keep a cluster closed */
+    if (restore_is_all_held(c) &&
+        tell_effects(c) != 0) /* its failure must not keep a cluster closed */
         (void)fputs("Warning: what will expire or has no mask could not be listed.\n", stderr);
     int exit = answer_get(c, "DELETE", "/v1/restore/hold", NULL, &a);
     if (exit == 0)

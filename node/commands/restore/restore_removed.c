@@ -9,8 +9,6 @@
 
 #include <string.h>
 
-enum { BACKUP_CLOCK_DIFFERS_MS = 3600000 }; /* the most that its host may be ahead of the nodes */
-
 static const struct removable {
     const char *kind, *table, *route;
 } removables[] = {

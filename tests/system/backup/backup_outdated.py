@@ -12,7 +12,7 @@ from kafka import KafkaAdminClient
 from kafka.admin import NewPartitions
 from suites import suite
 from support.backup_shop import delete
-from support.backups import Place, backup, json_of, open_recovered, restore, writ
+from support.backups import Place, backup, json_of, key, open_recovered, restore, writ
 from support.object_stores import SmallStore
 from support.raw_client import Client, Transactions
 
@@ -243,6 +243,67 @@ def test_a_refill_returns_no_offset_that_new_records_have_reused() -> None:
 
 
 @suite("soak")
+def test_a_refill_stops_for_revocations_that_a_recovery_has_lost() -> None:
+    def run(*words: str, stdin: str | None = None) -> str:
+        return str(writ(*words, "--data", n.data, stdin=stdin).stdout)
+
+    def apply(*documents: dict[str, object]) -> None:
+        run("apply", "-f", "-", stdin="\n---\n".join(map(json.dumps, documents)))
+
+    def grant(name: str, *principals: str, effect: str = "allow") -> dict[str, object]:
+        return {"kind": "Grant", "name": name, "principals": principals, "operations": ["read"], "topics": ["orders"], "effect": effect}
+
+    def shop(*principals: str) -> list[dict[str, object]]:
+        return [{"kind": "Team", "name": "shop", "members": principals}, grant("narrowed", *principals),
+                {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": principals}]
+
+    def named(location: str, *words: str) -> list[str]:
+        told = writ("restore", place / location, "--beside", "--dry-run", *words, "--data", n.data, check=False)
+        commands = [line.strip() for line in told.stderr.splitlines() if line.startswith("    ")]
+        assert told.returncode == (1 if commands else 0), told
+        return commands
+
+    with Place() as place, node.Node(*OFF) as n:
+        create_on(n, 1, "orders")
+        apply(*shop("ann", "gone"), grant("temp", "ann"), grant("renewed", "ann"),
+              {"kind": "Producer", "name": "till", "team": "shop", "topics": ["shop.*"]})
+        for user in "ann", "gone", "renewed":
+            run("user", "add", user)
+        run("token", "add", "ci", "--role", "consumer")
+        run("key", "add", "till", "k1", "--public=" + key(place / "k1"))
+        n.call("add", "--wait")  # a recovery needs a lost node
+        n.call("kill", "2")
+        backup(n, place / "earlier")
+        snapshot(n, place / "disk")
+        run("delete", "grant", "temp")
+        backup(n, place / "first")
+        apply(*shop("ann"), grant("denied", "gone", effect="deny"))
+        for words in ("delete grant renewed", "user remove gone", "user remove renewed", "user passwd ann", "token revoke ci",
+                      "key revoke till k1 --reason stolen"):
+            run(*words.split())
+        backup(n, place / "b")
+        writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
+        roll_back(n, place / "disk")
+
+        apply(grant("new", "ann"), grant("renewed", "new"))
+        run("user", "add", "new")
+        run("user", "passwd", "renewed")
+        run("token", "add", "new", "--role", "consumer")
+        run("key", "add", "till", "k2", "--public=" + key(place / "k2"))
+        assert named("earlier") == named("b", "--with-removed") == []
+        assert named("first") == [f"writ delete grant temp --data {n.data}"]
+        commands = named("b")
+        assert sorted(line.split(" --data")[0] for line in commands if line.startswith("writ")) == [
+            "writ delete grant temp", "writ key revoke --reason 'as in the backup' till k1", "writ token revoke ci",
+            "writ user passwd ann", "writ user remove gone"]
+        assert len(commands) == 8 and len(named("b", "--topic", "orders")) == 9, commands
+        assert restore(n, place / "b", "--beside", check=False).returncode == 1
+        for command in commands:
+            subprocess.run(["sh", "-c", f'writ() {{ "$0" "$@"; }}; {command}', node.BINARY], check=True, timeout=200)
+        restore(n, place / "b", "--beside")
+        assert "denied" in run("get", "grants")
+
+
 def test_a_refill_splits_no_transaction_after_a_recovery() -> None:
     with Place() as place, node.Node(*OFF) as n:
         recover_within_a_transaction(n, place)
