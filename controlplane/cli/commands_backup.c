@@ -34,7 +34,8 @@ static const struct cli_option restore_options[] = {
      "repeated"},
     {"no-permissions", 0, NULL, "restore no Grants, users or tokens"},
     {"with-removed", 0, NULL,
-     "with --beside: also restore the users, Grants and Producers that were removed"},
+     "with --beside: also restore the users, Grants and Producers that were removed, and ignore "
+     "revocations that a recovery has lost"},
     {"split-transactions", 0, NULL,
      "with --beside: refill topics even if parts of their transactions cannot return"},
     {"hold-retention", 0, NULL, "give topics with expired records unlimited retention"},

@@ -330,10 +330,12 @@ static void check_recovered(struct cluster *c, const struct disaster *d,
 
 static int restore_beside(const struct disaster *d, bool has_backup)
 {
-    const char *line = has_backup
-                           ? arena_printf(&backups->arena, "restore %s --beside --hold-retention",
-                                          backups_first_in(d->location))
-                           : "restore --give-up";
+    /* The simulated operator keeps changing a Producer, and a survivor may have missed that. */
+    const char *line =
+        has_backup
+            ? arena_printf(&backups->arena, "restore %s --beside --hold-retention --with-removed",
+                           backups_first_in(d->location))
+            : "restore --give-up";
     int exit = CLI_UNREACHABLE;
     for (int i = 0; exit == CLI_UNREACHABLE && i < RECOVERY_ATTEMPTS_MAX; i++) {
         process_sleep(0, RECOVERY_POLL_US);

@@ -91,8 +91,8 @@ void restore_omit_removed(struct restore *r, struct bytes *units);
 int restore_check_revoked(struct restore *r);
 
 /* restore_hold.c */
-/* Whether the whole cluster is known to be held. */
-bool restore_is_all_held(const struct cli *c);
+/* Returns 0, or an exit code after a message. */
+int restore_ask_hold(const struct cli *c, bool *is_all_held);
 /* These restore the selection in memory, from an archive or from the cluster's current catalogue.
  * *out is for view_unref. */
 int restore_try_archive(struct archive *a, const struct archive_selection *s,

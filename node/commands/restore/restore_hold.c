@@ -136,13 +136,13 @@ static int tell_effects(const struct cli *c)
 
 /* ---- The hold ---- */
 
-bool restore_is_all_held(const struct cli *c)
+int restore_ask_hold(const struct cli *c, bool *is_all_held)
 {
     struct answer a = {0};
-    bool is_held = answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0 &&
-                   strcmp(answer_text(a.json, "cluster"), "all") == 0;
+    int exit = answer_get(c, "GET", "/v1/restore/hold", NULL, &a);
+    *is_all_held = exit == 0 && strcmp(answer_text(a.json, "cluster"), "all") == 0;
     answer_free(&a);
-    return is_held;
+    return exit;
 }
 
 int restore_hold_open(const struct cli *c)
@@ -154,8 +154,9 @@ int restore_hold_open(const struct cli *c)
                             "option but --dry-run");
     if (cli_flag(c, "dry-run"))
         return tell_effects(c);
-    if (restore_is_all_held(c) &&
-        tell_effects(c) != 0) /* its failure must not keep a cluster closed */
+    bool is_held;
+    /* A failure of these two must not keep a cluster closed. */
+    if (restore_ask_hold(c, &is_held) == 0 && is_held && tell_effects(c) != 0)
         (void)fputs("Warning: what will expire or has no mask could not be listed.\n", stderr);
     int exit = answer_get(c, "DELETE", "/v1/restore/hold", NULL, &a);
     if (exit == 0)

@@ -223,9 +223,12 @@ int restore_check_revoked(struct restore *r)
 {
     struct revoked x = {.r = r};
     if (!r->beside || cli_flag(r->c, "with-removed") ||
-        !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) || !restore_is_all_held(r->c))
+        !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id))
         return 0;
-    int exit = find_stale_recovery(r, &x.before_ms);
+    bool is_held;
+    int exit = restore_ask_hold(r->c, &is_held);
+    if (exit == 0 && is_held)
+        exit = find_stale_recovery(r, &x.before_ms);
     if (exit != 0 || x.before_ms == 0)
         return exit;
     x.before_ms = min_i64(x.before_ms, max_i64(r->m.began_ms, r->m.finished_ms));
@@ -243,7 +246,8 @@ int restore_check_revoked(struct restore *r)
                                      "has; nothing was changed");
         (void)fprintf(stderr,
                       "  Repeat them with these commands, and then run the restore again:\n%s"
-                      "  --with-removed leaves this access as it is\n",
+                      "  --with-removed leaves this access as it is, and also restores what was "
+                      "removed after the backup\n",
                       bytes_cstr(&x.commands));
     }
     if (x.saved != NULL)
