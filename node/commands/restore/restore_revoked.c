@@ -3,6 +3,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "base/minmax.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/access/users.h"
@@ -39,22 +40,24 @@ static int find_stale_recovery(struct restore *r, int64_t *recovered_ms)
 {
     struct answer a = {0};
     struct bytes path = {0};
-    const cJSON *entry;
-    int64_t saved_version, ms;
+    struct json_doc d = {0};
+    int64_t saved_version, version, ms;
     bytes_add_str(&path, "/v1/audit?limit=1000&action=cluster.recover");
     query_add(&path, "since", TIME_TEXT(max_i64(r->m.began_ms - BACKUP_CLOCK_DIFFERS_MS, 0)));
     int exit = read_saved_version(r, &saved_version);
     if (exit == 0)
         exit = answer_get(r->c, "GET", bytes_cstr(&path), NULL, &a);
     *recovered_ms = 0;
-    cJSON_ArrayForEach(entry, output_member(a.json, "items"))
-    {
-        /* The recovery has the first version that the survivors lacked. */
-        const cJSON *version = output_member(entry, "catalogue_version");
-        if (cJSON_IsNumber(version) && (int64_t)version->valuedouble <= saved_version &&
-            time_parse(slice_str(answer_text(entry, "time")), &ms))
-            *recovered_ms = max_i64(*recovered_ms, ms);
+    if (exit == 0 && json_parse(&d, bytes_slice(&a.body), NULL, NULL) == 0) {
+        JSON_EACH (entry, &d, json_find(&d, 0, "items")) {
+            const char *time = json_get_cstr(&d, entry, "time", &r->m.arena);
+            /* The recovery has the first version that the survivors lacked. */
+            if (json_int64(&d, json_find(&d, entry, "catalogue_version"), &version) &&
+                version <= saved_version && time_parse(slice_str(time), &ms))
+                *recovered_ms = max_i64(*recovered_ms, ms);
+        }
     }
+    json_free(&d);
     answer_free(&a);
     bytes_free(&path);
     return exit;
