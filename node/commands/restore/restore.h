@@ -92,7 +92,7 @@ int restore_check_revoked(struct restore *r);
 
 /* restore_hold.c */
 /* Returns 0, or an exit code after a message. */
-int restore_ask_hold(const struct cli *c, bool *is_all_held);
+int restore_read_hold(const struct cli *c, bool *is_all_held);
 /* These restore the selection in memory, from an archive or from the cluster's current catalogue.
  * *out is for view_unref. */
 int restore_try_archive(struct archive *a, const struct archive_selection *s,

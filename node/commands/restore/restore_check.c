@@ -34,7 +34,7 @@ static int ask_cluster(struct restore *r, enum governance *governance)
         exit = answer_tell(&a);
     bool is_used = strcmp(answer_text(a.json, "code"), "cluster.not-empty") == 0;
     bool is_held;
-    if (is_used && restore_ask_hold(r->c, &is_held) == 0 && is_held)
+    if (is_used && restore_read_hold(r->c, &is_held) == 0 && is_held)
         (void)fprintf(stderr, "  The cluster is held. If its restore has finished, writ restore "
                               "--open is next\n"
                               "  --beside adds what the cluster lacks\n");

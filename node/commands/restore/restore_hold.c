@@ -136,7 +136,7 @@ static int tell_effects(const struct cli *c)
 
 /* ---- The hold ---- */
 
-int restore_ask_hold(const struct cli *c, bool *is_all_held)
+int restore_read_hold(const struct cli *c, bool *is_all_held)
 {
     struct answer a = {0};
     int exit = answer_get(c, "GET", "/v1/restore/hold", NULL, &a);
@@ -156,7 +156,7 @@ int restore_hold_open(const struct cli *c)
         return tell_effects(c);
     bool is_held;
     /* A failure of these two must not keep a cluster closed. */
-    if (restore_ask_hold(c, &is_held) == 0 && is_held && tell_effects(c) != 0)
+    if (restore_read_hold(c, &is_held) == 0 && is_held && tell_effects(c) != 0)
         (void)fputs("Warning: what will expire or has no mask could not be listed.\n", stderr);
     int exit = answer_get(c, "DELETE", "/v1/restore/hold", NULL, &a);
     if (exit == 0)

@@ -229,7 +229,7 @@ int restore_check_revoked(struct restore *r)
         !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id))
         return 0;
     bool is_held;
-    int exit = restore_ask_hold(r->c, &is_held);
+    int exit = restore_read_hold(r->c, &is_held);
     if (exit == 0 && is_held)
         exit = find_stale_recovery(r, &x.before_ms);
     if (exit != 0 || x.before_ms == 0)
