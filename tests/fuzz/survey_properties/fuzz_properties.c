@@ -2,6 +2,7 @@
  * results must be UTF-8. No file that it names can be read. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/text_encoding.h"
 #include "commands/survey/properties.h"
 #include "commands/survey/settings.h"
 
@@ -15,9 +16,9 @@ int __wrap_file_read(const char *path, size_t most, struct bytes *out, struct er
 
 int __wrap_file_read_text(const char *path, size_t most, struct bytes *out, struct err *err)
 {
-    (void)path, (void)most, (void)err;
+    (void)most;
     bytes_add_slice(out, input);
-    return 0;
+    return text_decode(path, out, err);
 }
 
 static void read_settings(void)
@@ -32,11 +33,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct property *last = NULL, *options = NULL;
+    struct bytes text = {0};
     struct arena arena;
+    struct err err;
     input = slice_of(data, size);
     read_settings();
     arena_init(&arena, 0);
-    (void)properties_parse(slice_of(data, size), &arena, &last, NULL);
+    if (__wrap_file_read_text("input", size, &text, &err) == 0)
+        (void)properties_parse(bytes_slice(&text), &arena, &last, NULL);
     for (const struct property *p = last; p != NULL; p = p->earlier) {
         ASSERT(utf8_valid(slice_str(p->name)) && utf8_valid(slice_str(p->value)));
         (void)properties_parse_jaas(p->value, &arena, &options, NULL);
@@ -44,5 +48,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             ASSERT(utf8_valid(slice_str(o->name)) && utf8_valid(slice_str(o->value)));
     }
     arena_free(&arena);
+    bytes_free(&text);
     return 0;
 }
