@@ -2,7 +2,6 @@
 import csv
 import json
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
@@ -11,6 +10,7 @@ import types
 from suites import suite
 from support.console_browser import browser, expect
 from support.events_node import EventsNode
+from support.lost_responses import lost_responses
 from support.team_member import MemberNode
 from support.teams import accept, admins, grant, policy, set_up, team, topic
 from support.users import user
@@ -78,9 +78,9 @@ def send_once(page, name):
     expect(page.button("Send")).to_be_disabled()
 
     page.field("Value").fill('{"n": 2}')
-    page.route(re.compile("/records$"), lambda route: (route.fetch(), route.abort()), times=1)
-    page.button("Send").click()
-    page.shows("it may be stored")
+    with lost_responses(page, "/records"):
+        page.button("Send").click()
+        page.shows("it may be stored")
     page.check("in-doubt")
     assert stored(page, name) == [{"n": 1}, {"n": 2}]
     page.keyboard.press("Escape")

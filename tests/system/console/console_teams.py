@@ -8,6 +8,7 @@ import tempfile
 from suites import suite
 from support.console_browser import browser, expect
 from support.events_node import EventsNode
+from support.lost_responses import lost_responses
 from support.teams import add_login, admins, apply, set_up, team, topic
 from support.users import PASSWORD, ask, user, writ_as
 
@@ -184,10 +185,9 @@ def edit_without_surprises(n, page):
 
     page.open(editor)
     plan("Second.")
-    page.route("**/v1/apply", lambda route: (route.fetch(), route.abort()))
-    page.button("Apply").click()
-    page.shows("Your version of the contract is in force.")
-    page.unroute("**/v1/apply")
+    with lost_responses(page, "/v1/apply"):
+        page.button("Apply").click()
+        page.shows("Your version of the contract is in force.")
 
     page.shows(f"version {n.http('GET', '/v1/topics/shop.orders')[1]['version']}")
     page.button("Edit again").click()

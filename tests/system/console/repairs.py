@@ -8,6 +8,7 @@ import signal
 import subprocess
 
 from support.console_browser import expect
+from support.lost_responses import lost_responses
 from support.teams import admins, apply, grant, send, set_up, team
 from support.users import user, writ
 
@@ -135,10 +136,9 @@ def stop_a_redrive(c, page):
     expect(stat(page, "Records redriven")).to_have_text(f"{written:,}")
     expect(stat(page, "Left in the quarantine")).to_have_text(f"{total - written:,}")
     page.check("repair-stopped")
-    page.route("**/redrives", lambda route: (route.fetch(), route.abort()) if "dry_run" not in route.request.post_data else route.continue_())
-    press(page, "Continue", f"Redrive {total - written:,} records")
-    page.shows("The outcome is unknown.")
-    page.unroute("**/redrives")
+    with lost_responses(page, "/redrives"):
+        press(page, "Continue", f"Redrive {total - written:,} records")
+        page.shows("The outcome is unknown.")
     wait(lambda: counted(c, "shop.many.quarantine") == 0)
     press(page, "Try again")
     expect(stat(page, "Would be redriven")).to_have_text("0")
