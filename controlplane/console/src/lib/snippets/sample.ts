@@ -54,10 +54,13 @@ export function sampleOf(topic: string, contract: Contract | null, origin: strin
   const storedAsText = !value || (["json", "bytes"].includes(value.format) && (value.framing ?? "none") === "none");
   // The HTTP route converts JSON, but a signature has to cover the converted bytes.
   const sentAsJson = storedAsText || (transport === "http" && !signed);
+  const example = key?.examples?.[0];
+  // The HTTP route removes the white space of a JSON key, which would invalidate a signature.
+  const exampleKey = example !== undefined && key?.format === "json" ? oneLine(example) : example;
   return {
     topic,
     url: `${origin}/v1/topics/${topic}/records`,
-    key: key?.examples?.[0] ?? (key?.required ? "key-1" : undefined),
+    key: exampleKey ?? (key?.required ? "key-1" : undefined),
     partitioner: key?.partitioner === "any" ? undefined : key?.partitioner,
     headers: [...names].map((name) => [name, name === "traceparent" ? TRACEPARENT : "example"]),
     value: sentAsJson ? oneLine(value?.examples?.[0] ?? "{}") : undefined,
