@@ -197,8 +197,10 @@ def test_nodes_die():
 
 def tab_to(page, target):
     expect(target).to_be_visible()
+    # Beyond the page's last element, Firefox moves the focus to its own toolbar, and does not give it back.
+    is_earlier = target.evaluate("element => !!(element.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING)")
     for _ in range(120):
-        page.keyboard.press("Tab")
+        page.keyboard.press("Shift+Tab" if is_earlier else "Tab")
         if target.evaluate("element => element === document.activeElement"):
             assert target.evaluate("element => getComputedStyle(element).outlineStyle") != "none"
             return

@@ -24,7 +24,8 @@ LONG_NAMES = ["logistics.warehouse.inventory-adjustments.v2", "payments.settleme
 CUT_OFF = """names => [...document.querySelectorAll("main .text, main h1, [role=option] .text")].filter(e => {
     if (!names.some(name => e.textContent.includes(name) || e.closest(".map-node")?.title === name)) return false;
     const frame = e.closest(".table");
-    return e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 3 ||
+    const canClip = getComputedStyle(e).display !== "inline"; // Firefox gives inline elements a scrollWidth too
+    return (canClip && (e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 3)) ||
         (frame && e.getBoundingClientRect().right > frame.getBoundingClientRect().right);
 }).map(e => e.textContent)"""
 
