@@ -18,11 +18,11 @@ test("the programs that send use the contract's partitioner", () => {
   assert.deepEqual(hashesNamed("crc32"), ["consistent_random", "consistent_random", "CRC32", "CRC32"]);
 });
 
-test("a JSON key has no white space, which the HTTP route would remove after the signing", () => {
+test("a JSON key has the spelling that the HTTP route stores", () => {
   const keyOf = (format: "json" | "string") => {
-    const contract: Contract = { team: "t", value: { format: "json" }, key: { format, examples: ['{"id": "a b"}'] } };
+    const contract: Contract = { team: "t", value: { format: "json" }, key: { format, examples: ['{"id": "\\u0061 b"}'] } };
     return sampleOf("t", contract, "http://broker", "http").key;
   };
   assert.equal(keyOf("json"), '{"id":"a b"}');
-  assert.equal(keyOf("string"), '{"id": "a b"}');
+  assert.equal(keyOf("string"), '{"id": "\\u0061 b"}');
 });

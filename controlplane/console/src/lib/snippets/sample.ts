@@ -1,7 +1,8 @@
 // A record that a contract accepts, from which the snippets are made.
 import type { KafkaListener } from "../connection";
 import type { Contract } from "../contract";
-import { tokenize } from "../json";
+import { textToBase64 } from "../hex";
+import { parseJson, stringifyJson, tokenize } from "../json";
 import { withQuery } from "../urls";
 
 export type Transport = "http" | "kafka";
@@ -55,8 +56,8 @@ export function sampleOf(topic: string, contract: Contract | null, origin: strin
   // The HTTP route converts JSON, but a signature has to cover the converted bytes.
   const sentAsJson = storedAsText || (transport === "http" && !signed);
   const example = key?.examples?.[0];
-  // The HTTP route removes the white space of a JSON key, which would invalidate a signature.
-  const exampleKey = example !== undefined && key?.format === "json" ? oneLine(example) : example;
+  // The HTTP route stores a JSON key without white space and needless escapes.
+  const exampleKey = example !== undefined && key?.format === "json" ? stringifyJson(parseJson(example, true)) : example;
   return {
     topic,
     url: `${origin}/v1/topics/${topic}/records`,
@@ -69,9 +70,11 @@ export function sampleOf(topic: string, contract: Contract | null, origin: strin
 }
 
 /** The URL to which the record is posted, with its key and headers. */
-export function sendUrl({ url, key, headers }: Sample): string {
+export function sendUrl({ url, key, headers, signed }: Sample): string {
+  // The route may respell a key that is given as text, which would invalidate a signature.
+  const query = signed && key !== undefined ? { key_base64: textToBase64(key) } : { key };
   return headers
-    .reduce((longer, [name, value]) => withQuery(longer, { header: `${name}:${value}` }), withQuery(url, { key }))
+    .reduce((longer, [name, value]) => withQuery(longer, { header: `${name}:${value}` }), withQuery(url, query))
     .replace(/%3A/g, ":");
 }
 
