@@ -20,7 +20,11 @@ test("the programs that send use the contract's partitioner", () => {
 
 test("a JSON key has the spelling that the HTTP route stores", () => {
   const keyOf = (format: "json" | "string") => {
-    const contract: Contract = { team: "t", value: { format: "json" }, key: { format, examples: ['{"id": "\\u0061 b"}'] } };
+    const contract: Contract = {
+      team: "t",
+      value: { format: "json" },
+      key: { format, examples: ['{"id": "\\u0061 b"}'] },
+    };
     return sampleOf("t", contract, "http://broker", "http").key;
   };
   assert.equal(keyOf("json"), '{"id":"a b"}');

@@ -57,7 +57,8 @@ export function sampleOf(topic: string, contract: Contract | null, origin: strin
   const sentAsJson = storedAsText || (transport === "http" && !signed);
   const example = key?.examples?.[0];
   // The HTTP route stores a JSON key without white space and needless escapes.
-  const exampleKey = example !== undefined && key?.format === "json" ? stringifyJson(parseJson(example, true)) : example;
+  const exampleKey =
+    example !== undefined && key?.format === "json" ? stringifyJson(parseJson(example, true)) : example;
   return {
     topic,
     url: `${origin}/v1/topics/${topic}/records`,
