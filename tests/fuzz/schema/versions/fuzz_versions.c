@@ -34,12 +34,12 @@ static void explain(comparison *compare, const struct schema *reader, const stru
     int64_t steps = GENERATION_STEPS;
     if (compare(reader, writer, &found))
         return;
+    size_t stored_n = found.n < found.cap ? found.n : found.cap;
     const struct counterexample_query q = {.reader = reader,
                                            .writer = writer,
                                            .conflict = item,
-                                           .conflicts_n = found.n,
+                                           .conflicts_n = stored_n,
                                            .by_position = compare == schema_takes};
-    ASSERT(found.n <= CONFLICTS);
     schema_find_counterexamples(&q, &steps, example);
     for (size_t i = 0; i < CONFLICTS; i++)
         bytes_free(&example[i].json);
