@@ -201,7 +201,7 @@ static bool is_salvage_deny(const struct grant *g)
     struct topic_id id;
     size_t n;
     return g->deny && g->topics.n == 1 && g->name.n == prefix.n + 2 * sizeof id.bytes &&
-           slice_eq(slice_of(g->name.p, prefix.n), prefix) &&
+           slice_starts(g->name, prefix) &&
            hex_get(slice_from(g->name, prefix.n), id.bytes, sizeof id.bytes, &n);
 }
 

@@ -274,13 +274,11 @@ static void fetch_parts(struct sampler *s, struct part **part, size_t n)
     struct err err;
     bool has_advanced = false;
     for (size_t i = 0; i < n; i++)
-        wanted[i] = (struct records_wanted){s->topic,
-                                            part[i]->range.partition,
-                                            part[i]->strata_n > 0 ? STRATUM_FETCH_BYTES
-                                                                  : PARTITION_FETCH_BYTES,
-                                            part[i]->next,
-                                            NULL,
-                                            false};
+        wanted[i] = (struct records_wanted){
+            .topic = s->topic,
+            .partition = part[i]->range.partition,
+            .max_bytes = part[i]->strata_n > 0 ? STRATUM_FETCH_BYTES : PARTITION_FETCH_BYTES,
+            .offset = part[i]->next};
     int rc = records_fetch_many(k, leader, true, wanted, n, &err);
     if (brokers_account(s->brokers, leader, WIRE_FETCH, rc, &err) != 0) {
         s->out->failure = s->out->failure.code != 0 ? s->out->failure : err;
