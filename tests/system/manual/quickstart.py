@@ -49,7 +49,8 @@ def test_personal_settings():
         os.mkdir(f"{home}/.config")
         pathlib.Path(home, ".config/kcat.conf").write_text("security.protocol=ssl\n", encoding="utf-8")
         pathlib.Path(home, ".curlrc").write_text("--fail\n", encoding="utf-8")
-        done = quickstart(home, HOME=home, PIP_NO_INDEX="1")
+        cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")  # where dev-cluster reserves ports
+        done = quickstart(home, HOME=home, XDG_CACHE_HOME=cache, PIP_NO_INDEX="1")
         assert done.returncode == 0 and "\n12. " in done.stdout and "ord-10207, which has no payment" in done.stdout, done
 
 

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import runpy
 import shutil
 import subprocess
 import threading
@@ -49,6 +50,8 @@ class Upgraded(Cluster):
         files_of(release)
         super(Cluster, self).__init__("--nodes", str(nodes), "--governance", governance,
                                       "--set", "group-initial-rebalance-delay=0s")
+        if release == "0.1.0":  # its dev-cluster takes ports that other clusters have reserved
+            self.flags += "--port", runpy.run_path(Cluster.tool)["free_port"](self.base, nodes)
         self.program = os.path.join(self.base, "writ")
         self.env["WRIT_BINARY"] = self.program
         self.topics = ["free.text", "shop.orders"]

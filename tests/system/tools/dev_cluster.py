@@ -3,6 +3,7 @@ Also a script of deploy/ under CDPATH."""
 
 import importlib.machinery
 import importlib.util
+import json
 import os
 import pathlib
 import subprocess
@@ -77,6 +78,20 @@ def check_other_files_stay(directory):
     assert (directory / "bundles/mine").exists()
 
 
+def check_added_node_reserves_its_ports(directory):
+    """Nothing listens on the ports of a cluster that is about to start, or on those of a node that is down."""
+    program, line = load(), ("--dir", directory / "own")
+    try:
+        base = int(json.loads(run(PROGRAM, "up", *line).stdout)["nodes"][0]["kafka"].split(":")[1])
+        program.free_port(directory, 1, base + 1)  # if that fails, the port is taken anyway
+        added = int(json.loads(run(PROGRAM, "add", *line).stdout)["nodes"][1]["kafka"].split(":")[1])
+        assert added != base + 1
+        assert run(PROGRAM, "kill", "2", *line).returncode == 0
+        assert program.free_port(directory, 1, added) != added
+    finally:
+        run(PROGRAM, "down", *line)
+
+
 def check_cdpath():
     """With CDPATH set, cd prints the directory, which must not become part of a script's result."""
     root = PROGRAM.parents[1]
@@ -88,3 +103,5 @@ check_half_gone()
 check_cdpath()
 with tempfile.TemporaryDirectory() as temporary:
     check_other_files_stay(pathlib.Path(temporary))
+with tempfile.TemporaryDirectory() as temporary:
+    check_added_node_reserves_its_ports(pathlib.Path(temporary))
