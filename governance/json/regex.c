@@ -379,6 +379,8 @@ static bool plain_char(struct translation *t, uint8_t c)
         bytes_add_u8(&t->out, c);
         if (t->p < t->end && *t->p == '^')
             bytes_add_u8(&t->out, *t->p++);
+        else if (t->p < t->end && *t->p == ']') /* PCRE2 10.42 ignores a quantifier after [] */
+            bytes_add_str(&t->out, "^\\x{0}-\\x{10ffff}");
         return true;
     default:
         break;
