@@ -225,6 +225,8 @@ static void note_rules(struct notes *x, const struct fetched *status)
      * containers. */
     note(x, "If you generate Python with `-f`, first state each topic's `value.formats` in its "
             "file, or the package can reject values that the topic accepts.");
+    note(x, "If such a package has used another hash than its topic's `key.partitioner`, first "
+            "state that hash in the contract, or a new package will move its keys.");
     note(x, "If you issue tickets, name keys and headers in their `include`, or they will be "
             "left out.");
     note(x, "If a node runs in a container with a memory limit, `memory-limit` will default "

@@ -26,7 +26,8 @@ def notes(c: Upgraded) -> str:
 def test_only_what_concerns_the_cluster_is_listed() -> None:
     with Place() as place, Upgraded(1, "0.7.0", governance="optional") as c:
         told = notes(c)
-        assert RULES in told and "generate Python" in told and not any(text in told for text in CONCERNED) and "Node 1 on 127.0.0.1 would be upgraded" in told, told
+        assert "generate Python" in told and "`key.partitioner`" in told, told
+        assert RULES in told and not any(text in told for text in CONCERNED) and "Node 1 on 127.0.0.1 would be upgraded" in told, told
         c.produce("app-changelog", ["one"])
         apply(c, TEAM, WEB, {**PEOPLE, "partitions": 2}, {**PEOPLE, "name": "shop.real-changelog"},
               {"kind": "Quota", "name": "sales", "principal": "team:shop", "fetch": "1MiB"},
