@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/problem.h"
+#include "policy/verdict.h"
 #include "wire/error.h"
 #include "wire/once_checksum.h"
 
@@ -188,6 +189,18 @@ static bool rule_lacks_header(const struct send_record *r, const struct wire_pro
     return lacks || phrase_in_slice(PHRASE_NO_SUCH_HEADER, o->detail);
 }
 
+/* Returns the part of the record that the node has rewritten, if that explains the verdict. */
+static const char *rewritten_signed_part(const struct send_record *r, struct slice code)
+{
+    bool is_key = slice_eq_str(code, verdict_code_name(VERDICT_SIGNATURE_CONTEXT));
+    if (!is_key && !slice_eq_str(code, verdict_code_name(VERDICT_SIGNATURE_INVALID)))
+        return NULL;
+    const struct send_data *d = is_key ? &r->key : &r->value;
+    if (!d->source.p || slice_eq(d->source, d->bytes))
+        return NULL;
+    return is_key ? "key" : "value";
+}
+
 static const struct send_problem *verdict_problem(struct send_record *r,
                                                   const struct wire_produce_outcome *o)
 {
@@ -199,6 +212,13 @@ static const struct send_problem *verdict_problem(struct send_record *r,
                          "%.*s; pass a header as ?header=NAME:VALUE, or list it in the contract's "
                          "headers.required to take it from the HTTP request",
                          SLICE_FMT(o->detail)));
+    const char *part = rewritten_signed_part(r, o->code);
+    if (part)
+        problem.detail = slice_str(arena_printf(
+            &r->request->arena,
+            "%.*s; the node has converted the %s from JSON to other bytes, so send the signed "
+            "bytes in %s_base64",
+            SLICE_FMT(o->detail), part, part));
     return problem_copy(r->request, &problem);
 }
 

@@ -1,4 +1,5 @@
 """Sending records over HTTP. What is stored is read back with kafka-python, and values are decoded here."""
+import base64
 import concurrent.futures
 import contextlib
 import gzip
@@ -425,6 +426,23 @@ def test_rest_proxy(n):
     assert n.events("POST", f"/v3/clusters/{cluster}/topics/shop.proxy-avro/records", body).json["error_code"] == 200
     assert v2("shop.proxy-avro", "avro", f'{{"records": [{{"key": "k", "value": {PAID}}}]}}').status == 200
     assert [(r.key, r.value[5:]) for r in stored(n, "shop.proxy-avro")[-2:]] == [(b"\x02k", PAID_AVRO)] * 2
+
+
+def test_a_rejected_signature_names_the_converted_part(n):
+    key = grant_writing(n)
+    n.make_topic("shop.respelled", value=PAYMENT, key={"format": "json", "schema": {"type": "object"}}, signing={"required": True})
+
+    def sent(record_key, signed_value, **members):
+        signed = subprocess.run([node.BINARY, "sign", "--key", key, "-t", "shop.respelled", "--record-key", record_key],
+                                input=signed_value, check=True, capture_output=True).stdout.decode().strip().split("=", 1)[1]
+        return n.events("POST", "/v1/topics/shop.respelled/records", [members],
+                        {"x-jws-signature": signed, "Content-Type": ENVELOPE})
+
+    value, spaced = base64.b64encode(PAID_AVRO).decode(), '{"id": 7}'
+    assert "converted the key" in sent(spaced, PAID_AVRO, key={"id": 7}, value_base64=value).json["detail"]
+    assert "converted the value" in sent('{"id":7}', PAID.encode(), key={"id": 7}, value=json.loads(PAID)).json["detail"]
+    assert "converted" not in sent("8", PAID_AVRO, key_base64="e30=", value_base64=value).json["detail"]
+    assert outcomes(sent(spaced, PAID_AVRO, key_base64=base64.b64encode(spaced.encode()).decode(), value_base64=value)) == [0]
 
 
 def test_signing_and_the_command(n):
