@@ -156,14 +156,13 @@ static void metadata_all(struct broker *b, struct request_row *row,
     }
 }
 
-/* The generated producer must know the partitioner that is in force, and Metadata is the only
- * request in which its client can ask. The response to a request for one topic therefore has a
- * second entry, "TOPIC:PARTITIONER". No topic can have that name, so the client ignores it. */
+/* A generated producer must know the partitioner that is in force, and Metadata is the only request
+ * in which its client can ask. The response for one topic then has a second entry,
+ * "TOPIC:PARTITIONER", which no topic can be named. */
 static void metadata_add_partitioner(struct broker *b, struct request_row *row,
                                      struct wire_metadata_response *resp)
 {
-    if (resp->topics_n != 1 || resp->topics[0].error_code || !row->conn ||
-        !software_is_own_package(row->conn))
+    if (resp->topics_n != 1 || resp->topics[0].error_code)
         return;
     const struct topic_row *t = topic_by_name(b, resp->topics[0].name);
     const struct contract *contract = t ? t->view->contract : NULL;
@@ -188,9 +187,14 @@ static void metadata_answer(struct broker *b, struct request_row *row)
         metadata_all(b, row, m, &resp);
     } else {
         resp.topics = arena_alloc(&row->arena, ((size_t)req->topics_n + 1) * sizeof *resp.topics);
-        for (int32_t i = 0; i < req->topics_n; i++)
+        bool wants_partitioner =
+            req->topics_n == 2 && slice_eq_str(req->topics[1].name, ":partitioner");
+        int32_t topics_n = wants_partitioner ? 1 : req->topics_n;
+        for (int32_t i = 0; i < topics_n; i++)
             resp.topics_n += metadata_one(b, row, i, m, &resp.topics[resp.topics_n]);
-        metadata_add_partitioner(b, row, &resp);
+        /* librdkafka cannot send the second name, and aiokafka does not send its software name. */
+        if (wants_partitioner || (row->conn && software_is_own_package(row->conn)))
+            metadata_add_partitioner(b, row, &resp);
     }
     row_answer(b, row, &resp);
 }

@@ -1,5 +1,6 @@
 """The generated package against real nodes."""
 import asyncio
+import dataclasses
 import datetime
 import importlib
 import json
@@ -37,6 +38,7 @@ TOPICS = {
     "union": {"value": {"format": "avro", "framing": "confluent", "subjects": "record", "schema": [AVRO, AVRO | {
         "name": "Refund", "fields": AVRO["fields"][:1]}]}},
     "enforced": {"partitions": 3, "key": {"partitioner": "crc32"}}, "quarantined": {"mode": "quarantine"},
+    "crc": {"partitions": 3, "key": {"partitioner": "crc32"}},
     "masked": MASK | RETRY, "masked.trace": MASK, "masked.once": MASK | {"once": {"header": "id"}}, "retried": RETRY, "stream": RETRY, "plain": {},
     **{f"own.{form}": RETRY | {"value": {"format": form, "framing": framing, "formats": "assert", "schema": own_models.Order.model_json_schema()}}
        for form, framing in (("json", "none"), ("msgpack", "confluent"))},
@@ -105,6 +107,19 @@ def test_each_send_gets_its_own_outcome(shop, writ):
         assert [(r.offset, e.total) for e, r in stored] == [(r, t) for r, t in zip(results, totals, strict=True) if t >= 0]
         assert {r.partition for _, r in stored} == {zlib.crc32(b"k") % 3 if name == "enforced" else 0}
         assert stored[0][1].masked == (name == "masked")
+
+
+def test_keys_go_where_the_contract_in_the_cluster_puts_them(shop, writ):
+    """The package has the default partitioner, as from a file that leaves it to a Policy."""
+    topic, keys = dataclasses.replace(module("crc").TOPIC, partitioner="murmur2"), [f"key-{n}" for n in range(20)]
+
+    async def main():
+        async with shop.Producer(writ) as producer:
+            for total, key in enumerate(keys):
+                await producer.send(module("crc").Order(total=total), topic=topic, key=key)
+        return await read(shop, writ, len(keys), topic)
+
+    assert {e.total: r.partition for e, r in run(main())} == {total: zlib.crc32(key.encode()) % 3 for total, key in enumerate(keys)}
 
 
 def test_a_masked_topic_with_once(shop, writ):

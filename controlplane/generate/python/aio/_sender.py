@@ -89,8 +89,11 @@ class Sender:
         return self._transport.partition_counts[topic]
 
     async def open(self, topic: str, **options: Any) -> TopicWriter:
-        """`options` are those of TopicWriter. The topic's writers share a producer ID, so there can be only one."""
+        """`options` are those of TopicWriter. The topic's writers share a producer ID, so there can be only one.
+        A `partitioner` gives way to that of the contract in the cluster, which a Policy may have chosen."""
         await self._transport.find_topic(topic, self._timeout)
+        if "partitioner" in options and topic not in self._writers:
+            options["partitioner"] = await self._transport.find_partitioner(topic, self._timeout) or options["partitioner"]
         if self._is_closed:
             raise NotSent("the producer has stopped")
         if topic not in self._writers:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import dataclasses
 import logging
 from typing import Any
@@ -131,6 +132,21 @@ class Transport:
         except TimeoutError:
             raise NotSent(await self.login_rejection() or f"the cluster did not describe the topic {topic} in time") from None
         self.partition_counts[topic] = len(cluster.partitions_for_topic(topic))
+
+    async def find_partitioner(self, topic: str, timeout: float) -> str | None:
+        """Returns the partitioner of an existing topic's contract, or None if it has none."""
+        request = MetadataRequest([topic, ":partitioner"], allow_auto_topic_creation=False)
+        try:
+            async with asyncio.timeout(timeout):
+                while True:
+                    with contextlib.suppress(errors.KafkaError):
+                        _, response = await self._client.send_to_any(request)
+                        codes = {name: error for error, name, *_ in response.topics}
+                        if codes.get(topic) == 0:  # another node may not know a new topic yet
+                            return next((name.partition(":")[2] for name in codes if name.startswith(topic + ":")), None)
+                    await asyncio.sleep(METADATA_PAUSE_SECONDS)
+        except TimeoutError:
+            raise NotSent(await self.login_rejection() or f"the cluster did not describe the topic {topic} in time") from None
 
     def leader(self, partition: Partition) -> int:
         """Returns the leader's node ID, or -1."""
