@@ -6,7 +6,6 @@
 enum {
     GROUP_NAME_SHOWN_BYTES = 120, /* leaves room for the remedy in a problem's detail */
     FETCH_OFFSETS_MAX = 10000,    /* a group that is further behind is assumed to skip records */
-    FETCHES_MAX = 1000,           /* in a round; so are the groups of further partitions */
     FETCH_BYTES = 64 << 10,
     FETCH_BY_NAME_VERSION = 12,
 };
@@ -88,17 +87,17 @@ static const struct task_reply *fetch_from(struct task *t, const struct bound *a
 
 bool skipping_groups_fetch(struct skipping_groups *s)
 {
-    int fetches = 0;
+    bool has_asked = false;
     bounds_read(&s->source_starts);
     for (struct early_offset *e = s->offsets; e; e = e->next) {
         e->offset = max_i64(e->offset, e->source_start->offset);
         if (e->source_start->offset < 0 || e->offset >= e->first_copied ||
-            e->first_copied - e->offset > FETCH_OFFSETS_MAX || fetches == FETCHES_MAX)
+            e->first_copied - e->offset > FETCH_OFFSETS_MAX)
             continue;
         e->fetch = fetch_from(&s->job->task, e->source_start, e->offset);
-        fetches++;
+        has_asked = true;
     }
-    return fetches > 0;
+    return has_asked;
 }
 
 /* Has the source shown that there are only markers and aborted records? A consumer commits the
