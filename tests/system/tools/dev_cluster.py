@@ -88,6 +88,7 @@ def check_added_node_reserves_its_ports(directory):
         assert added != base + 1
         assert run(PROGRAM, "kill", "2", *line).returncode == 0
         assert program.free_port(directory, 1, added) != added
+        assert program.free_port(directory / "own", 1, added) == added
     finally:
         run(PROGRAM, "down", *line)
 
