@@ -189,11 +189,13 @@ static bool rule_lacks_header(const struct send_record *r, const struct wire_pro
     return lacks || phrase_in_slice(PHRASE_NO_SUCH_HEADER, o->detail);
 }
 
-/* Returns the part of the record that the node has rewritten, if that explains the verdict. */
-static const char *rewritten_signed_part(const struct send_record *r, struct slice code)
+/* Returns the part of the record that the node has rewritten, if that can explain the verdict. */
+static const char *rewritten_signed_part(const struct send_record *r,
+                                         const struct wire_produce_outcome *o)
 {
-    bool is_key = slice_eq_str(code, verdict_code_name(VERDICT_SIGNATURE_CONTEXT));
-    if (!is_key && !slice_eq_str(code, verdict_code_name(VERDICT_SIGNATURE_INVALID)))
+    bool is_key = slice_eq_str(o->code, verdict_code_name(VERDICT_SIGNATURE_CONTEXT)) &&
+                  !slice_eq_str(o->rule, "signing.headers");
+    if (!is_key && !slice_eq_str(o->code, verdict_code_name(VERDICT_SIGNATURE_INVALID)))
         return NULL;
     const struct send_data *d = is_key ? &r->key : &r->value;
     if (!d->source.p || slice_eq(d->source, d->bytes))
@@ -212,13 +214,13 @@ static const struct send_problem *verdict_problem(struct send_record *r,
                          "%.*s; pass a header as ?header=NAME:VALUE, or list it in the contract's "
                          "headers.required to take it from the HTTP request",
                          SLICE_FMT(o->detail)));
-    const char *part = rewritten_signed_part(r, o->code);
+    const char *part = rewritten_signed_part(r, o);
     if (part)
         problem.detail = slice_str(arena_printf(
             &r->request->arena,
-            "%.*s; the node has converted the %s from JSON to other bytes, so send the signed "
-            "bytes in %s_base64",
-            SLICE_FMT(o->detail), part, part));
+            "%.*s; the node has converted the %s, so if you signed its JSON, sign the stored form "
+            "and send that as bytes",
+            SLICE_FMT(o->detail), part));
     return problem_copy(r->request, &problem);
 }
 
