@@ -122,6 +122,19 @@ def test_keys_go_where_the_contract_in_the_cluster_puts_them(shop, writ):
     assert {e.total: r.partition for e, r in run(main())} == {total: zlib.crc32(key.encode()) % 3 for total, key in enumerate(keys)}
 
 
+def test_the_partitioner_of_a_topic_that_is_gone(shop, writ):
+    async def main():
+        transport = module("_transport").Transport({"bootstrap_servers": writ["bootstrap"]})
+        await transport.start()
+        try:
+            await transport.find_partitioner("gone", 60)
+        finally:
+            await transport.close()
+
+    with pytest.raises(shop.Rejected, match="has no topic gone"):
+        run(main())
+
+
 def test_a_masked_topic_with_once(shop, writ):
     order = module("masked.once").Order
     first, again, invalid = run(send(shop, writ, order(total=1), order(total=1), order(total=-1), topic=module("masked.once").TOPIC, once_id="a"))

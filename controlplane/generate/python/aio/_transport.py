@@ -38,6 +38,14 @@ class _Request:
     size: int = 0
 
 
+def _check_missing(topic: str, seconds: float, *, is_denied: bool) -> None:
+    """Raises Rejected unless a topic that has been missing for so long may still be a new one."""
+    if is_denied:
+        raise Rejected("access.denied", f"this client may not use the topic {topic}")
+    if seconds > NEW_TOPIC_SECONDS:
+        raise Rejected("topic.unknown", f"the cluster has no topic {topic}")
+
+
 class Transport:
     def __init__(self, options: dict[str, Any]) -> None:
         self._client = Client(**{"request_timeout_ms": REQUEST_TIMEOUT_MS, **options})
@@ -125,10 +133,7 @@ class Transport:
                         await asyncio.sleep(METADATA_PAUSE_SECONDS)
                     if not await self._client.force_metadata_update() or missing_since is None:
                         missing_since = loop.time()
-                    if topic in cluster.unauthorized_topics:
-                        raise Rejected("access.denied", f"this client may not use the topic {topic}")
-                    if loop.time() - missing_since > NEW_TOPIC_SECONDS:
-                        raise Rejected("topic.unknown", f"the cluster has no topic {topic}")
+                    _check_missing(topic, loop.time() - missing_since, is_denied=topic in cluster.unauthorized_topics)
         except TimeoutError:
             raise NotSent(await self.login_rejection() or f"the cluster did not describe the topic {topic} in time") from None
         self.partition_counts[topic] = len(cluster.partitions_for_topic(topic))
@@ -136,14 +141,19 @@ class Transport:
     async def find_partitioner(self, topic: str, timeout: float) -> str | None:
         """Returns the partitioner of an existing topic's contract, or None if it has none."""
         request = MetadataRequest([topic, ":partitioner"], allow_auto_topic_creation=False)
+        loop = asyncio.get_running_loop()
+        missing_since = None
         try:
             async with asyncio.timeout(timeout):
                 while True:
                     with contextlib.suppress(errors.KafkaError):
                         _, response = await self._client.send_to_any(request)
                         codes = {name: error for error, name, *_ in response.topics}
-                        if codes.get(topic) == 0:  # another node may not know a new topic yet
+                        if codes.get(topic) == 0:
                             return next((name.partition(":")[2] for name in codes if name.startswith(topic + ":")), None)
+                        missing_since = missing_since or loop.time()
+                        _check_missing(topic, loop.time() - missing_since,
+                                       is_denied=codes.get(topic) == errors.TopicAuthorizationFailedError.errno)
                     await asyncio.sleep(METADATA_PAUSE_SECONDS)
         except TimeoutError:
             raise NotSent(await self.login_rejection() or f"the cluster did not describe the topic {topic} in time") from None
