@@ -76,6 +76,8 @@ void contract_read_stated(struct contract *c, struct slice text, int32_t default
     c->stated = (struct field_set){0};
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
+        if (f->type == FIELD_NOT_BUILT)
+            continue;
         if (text.n > 0 ? stated_text_lists(text, f->path)
                        : field_is_count(slice_str(f->path)) && !has_default(f, c, default_replicas))
             field_set_add(&c->stated, i);
